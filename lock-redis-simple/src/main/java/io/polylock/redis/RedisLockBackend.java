@@ -67,7 +67,8 @@ public final class RedisLockBackend implements LockBackend {
         ModuleVersions.requireEqual(RedisLockBackend.class);
         Objects.requireNonNull(client, "client");
         Objects.requireNonNull(options, "options");
-        return JedisVersion.requireForClient(() -> new RedisLockBackend(RedisBackendBuilder.forClient(client, options)));
+        return JedisVersion.requireForClient(
+                () -> new RedisLockBackend(RedisBackendBuilder.forClient(client, options)));
     }
 
     /**

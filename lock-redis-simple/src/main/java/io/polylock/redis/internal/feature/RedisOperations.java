@@ -102,10 +102,7 @@ public final class RedisOperations {
 
     public RedisOperation<Object> holdBackReaders(LockRequest request) {
         return new RedisOperation<>(
-                calls.holdBackReaders(request),
-                QueueKind.ACQUIRE,
-                request.answerWithin(),
-                (reply, _) -> reply);
+                calls.holdBackReaders(request), QueueKind.ACQUIRE, request.answerWithin(), (reply, _) -> reply);
     }
 
     public RedisOperation<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
@@ -155,8 +152,7 @@ public final class RedisOperations {
                 calls.exchangeSettings(settings, ttl),
                 QueueKind.HOLDER,
                 answerWithin,
-                (reply, _) ->
-                        ReplyValues.isText(reply) ? Optional.of(ReplyValues.text(reply)) : Optional.empty());
+                (reply, _) -> ReplyValues.isText(reply) ? Optional.of(ReplyValues.text(reply)) : Optional.empty());
     }
 
     private Optional<QueuePosition> queuePosition(LockRequest request) {

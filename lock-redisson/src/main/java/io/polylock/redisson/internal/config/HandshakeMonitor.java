@@ -65,7 +65,9 @@ final class HandshakeMonitor implements NettyHook {
 
         @Override
         public void channelInactive(ChannelHandlerContext context) {
-            failAttempt(RedisConnection.getFrom(context.channel()), new SSLException("it closed the connection without an answer; " + hint));
+            failAttempt(
+                    RedisConnection.getFrom(context.channel()),
+                    new SSLException("it closed the connection without an answer; " + hint));
             context.fireChannelInactive();
         }
     }

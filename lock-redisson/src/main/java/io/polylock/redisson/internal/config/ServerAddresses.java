@@ -31,7 +31,8 @@ final class ServerAddresses {
             case SentinelServersConfig sentinels -> sentinels.getSentinelAddresses().stream();
             case ClusterServersConfig cluster -> cluster.getNodeAddresses().stream();
             case ReplicatedServersConfig replicated -> replicated.getNodeAddresses().stream();
-            case MasterSlaveServersConfig known -> Stream.concat(Stream.of(known.getMasterAddress()), known.getSlaveAddresses().stream());
+            case MasterSlaveServersConfig known ->
+                Stream.concat(Stream.of(known.getMasterAddress()), known.getSlaveAddresses().stream());
             default -> Stream.empty();
         };
     }

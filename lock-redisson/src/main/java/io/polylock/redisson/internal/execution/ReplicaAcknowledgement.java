@@ -97,7 +97,9 @@ public final class ReplicaAcknowledgement {
             }
             return acknowledge(answered, reply, master);
         };
-        return sent.stream().map(each -> ScriptAttempt.first(executor, internals, each).expectReply(handler)).toList();
+        return sent.stream()
+                .map(each -> ScriptAttempt.first(executor, internals, each).expectReply(handler))
+                .toList();
     }
 
     private List<Sent> sendWithWait(List<ScriptRequest> requests, Deadline deadline) {

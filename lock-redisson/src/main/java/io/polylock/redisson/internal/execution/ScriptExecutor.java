@@ -68,7 +68,9 @@ public final class ScriptExecutor implements AutoCloseable {
     public Object run(ScriptCall call, Deadline deadline) {
         connect(deadline);
         Sent sent = internals.sendDigest(new ScriptRequest(call, deadline));
-        return ScriptAttempt.first(this, internals, sent).expectReply((_, reply) -> new ScriptProgress.Done(reply)).finish();
+        return ScriptAttempt.first(this, internals, sent)
+                .expectReply((_, reply) -> new ScriptProgress.Done(reply))
+                .finish();
     }
 
     /**
@@ -166,7 +168,8 @@ public final class ScriptExecutor implements AutoCloseable {
     }
 
     /** Runs a task on the connections to the master of a request. Returns false if it has not ended by the deadline. */
-    private boolean tryOnConnections(ScriptRequest request, Function<BrokenConnections, Future<?>> task, Deadline deadline) {
+    private boolean tryOnConnections(
+            ScriptRequest request, Function<BrokenConnections, Future<?>> task, Deadline deadline) {
         try {
             var _ = await(task.apply(internals.connections(request.call().lockKey())), deadline);
             return true;

@@ -25,7 +25,8 @@ class RedissonVersionTest {
     void anOldRedissonIsRefusedWithTheVersionToUse(String version) {
         assertThatIllegalStateException()
                 .isThrownBy(() -> RedissonVersion.require(reporting(version)))
-                .withMessage("Redisson " + version + " is too old for lock-redisson; upgrade org.redisson:redisson to 4.7 or later");
+                .withMessage("Redisson " + version
+                        + " is too old for lock-redisson; upgrade org.redisson:redisson to 4.7 or later");
     }
 
     @ParameterizedTest

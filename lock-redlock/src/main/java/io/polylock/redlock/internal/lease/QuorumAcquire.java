@@ -185,13 +185,14 @@ public final class QuorumAcquire {
     private Optional<String> faultIn(Vote.Confirmation answer) {
         return switch (answer) {
             case Vote.Confirmed _ -> Optional.empty();
-            case Vote.Refused(var reason) -> switch (reason) {
-                case FORGOTTEN -> Optional.of("it has lost its data since it joined");
-                case AHEAD_OF_CLOCK ->
-                    Optional.of("its clock is more than " + DurationText.exact(rules.maxSkew())
-                            + " (maxSkew) behind that of another node");
-                case NOT_OWNER, OUTDATED -> Optional.empty();
-            };
+            case Vote.Refused(var reason) ->
+                switch (reason) {
+                    case FORGOTTEN -> Optional.of("it has lost its data since it joined");
+                    case AHEAD_OF_CLOCK ->
+                        Optional.of("its clock is more than " + DurationText.exact(rules.maxSkew())
+                                + " (maxSkew) behind that of another node");
+                    case NOT_OWNER, OUTDATED -> Optional.empty();
+                };
         };
     }
 

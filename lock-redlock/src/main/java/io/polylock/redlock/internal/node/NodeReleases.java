@@ -56,8 +56,7 @@ public final class NodeReleases {
         missed.remove(owner);
         CompletableFuture<OwnerToken> ended = new CompletableFuture<>();
         CompletableFuture<?> before = lastUnderWay.put(owner, ended);
-        CompletableFuture<T> answer =
-                before == null ? node.send(request) : before.thenCompose(_ -> node.send(request));
+        CompletableFuture<T> answer = before == null ? node.send(request) : before.thenCompose(_ -> node.send(request));
         return answer.whenComplete((_, _) -> {
             lastUnderWay.remove(owner, ended);
             ended.complete(owner);
