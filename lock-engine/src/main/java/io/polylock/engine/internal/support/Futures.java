@@ -80,7 +80,7 @@ public final class Futures {
                 CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new)), clock, longest, interrupt -> {});
     }
 
-    /** The same for one future. The action runs at each interrupt, and can end the wait by completing the future. */
+    /** The same for one future. The action runs at each interrupt, and can end the wait by completing the future or by throwing. */
     public static void awaitEnd(
             CompletableFuture<?> future,
             LockClock clock,
@@ -90,18 +90,21 @@ public final class Futures {
         CompletableFuture<?> _ = future.whenComplete((done, failure) -> pause.wake());
         long start = clock.nanoTime();
         boolean interrupted = false;
-        for (long waited = 0;
-                !future.isDone() && waited < TimeUnit.NANOSECONDS.convert(longest);
-                waited = clock.nanoTime() - start) {
-            try {
-                pause.await(longest.minusNanos(waited));
-            } catch (InterruptedException e) {
-                interrupted = true;
-                onInterrupt.accept(e);
+        try {
+            for (long waited = 0;
+                    !future.isDone() && waited < TimeUnit.NANOSECONDS.convert(longest);
+                    waited = clock.nanoTime() - start) {
+                try {
+                    pause.await(longest.minusNanos(waited));
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                    onInterrupt.accept(e);
+                }
             }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 }

@@ -4,20 +4,20 @@ package io.polylock.jdbc.internal.operation;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.engine.internal.support.AcquireLimiter;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.pool.PoolState;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -231,39 +231,29 @@ public final class OperationExecutor implements AutoCloseable {
      * Waits for the result. An interrupt ends the wait only if nothing was sent, because the caller must learn the outcome of a statement
      * that was sent.
      */
-    private <T> T await(PendingOperation<T> pending, Future<T> result) {
-        boolean interrupted = false;
-        try {
-            // If the operation has no connection after half of its time, a diagnosis starts, so that the error at the
-            // deadline can name the cause.
-            long nanos = pending.deadline().remainingNanos() / 2;
-            boolean halfTime = true;
-            while (true) {
-                try {
-                    return result.get(nanos, TimeUnit.NANOSECONDS);
-                } catch (InterruptedException e) {
-                    if (!interrupted && pending.cancel()) {
-                        throw errors().interrupted(e);
-                    }
-                    interrupted = true;
-                } catch (TimeoutException e) {
-                    if (!halfTime) {
-                        throw pending.discards().explain(timedOut(pending));
-                    }
-                    halfTime = false;
-                    if (pending.isQueued()) {
-                        source().pool().startDiagnosis(pending.deadline(), threads);
-                    }
-                } catch (ExecutionException e) {
-                    throw pending.discards().explain(failure(e));
-                }
-                nanos = pending.deadline().plus(ANSWER_GRACE).remainingNanos();
+    private <T> T await(PendingOperation<T> pending, CompletableFuture<T> result) {
+        Consumer<InterruptedException> cancelIfUnsent = interrupt -> {
+            if (pending.cancel()) {
+                throw errors().interrupted(interrupt);
             }
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+        };
+        Deadline deadline = pending.deadline();
+        Futures.awaitEnd(result, LockClock.system(), Duration.ofNanos(deadline.remainingNanos() / 2), cancelIfUnsent);
+        if (!result.isDone() && pending.isQueued()) {
+            // The operation has no connection after half of its time. A diagnosis lets the error at the deadline name
+            // the cause.
+            source().pool().startDiagnosis(deadline, threads);
         }
+        Futures.awaitEnd(
+                result,
+                LockClock.system(),
+                Duration.ofNanos(deadline.plus(ANSWER_GRACE).remainingNanos()),
+                cancelIfUnsent);
+        return switch (result.state()) {
+            case SUCCESS -> result.resultNow();
+            case FAILED -> throw pending.discards().explain(failure(result.exceptionNow()));
+            case RUNNING, CANCELLED -> throw pending.discards().explain(timedOut(pending));
+        };
     }
 
     private LockBackendException timedOut(PendingOperation<?> pending) {
@@ -272,8 +262,7 @@ public final class OperationExecutor implements AutoCloseable {
         return isUnsent ? source().pool().noConnectionInTime(errors()) : errors().noAnswer();
     }
 
-    private LockBackendException failure(ExecutionException e) {
-        Throwable cause = e.getCause() == null ? e : e.getCause();
+    private LockBackendException failure(Throwable cause) {
         return cause instanceof LockBackendException failure
                 ? failure
                 : dialects.known()

@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,10 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import redis.clients.jedis.UnifiedJedis;
@@ -56,17 +55,36 @@ public final class JedisScriptExecutor implements ScriptExecutor {
         }
         GuardArgument guard = new GuardArgument();
         FutureTask<Object> reply = new FutureTask<>(() -> executeOnCurrentPool(call, guard));
-        if (!threads.tryExecute("client", reply)) {
-            reply.run(); // the backend is closed, or no thread can be started
+        CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        Runnable work = () -> {
+            reply.run();
+            ended.complete(true);
+        };
+        if (!threads.tryExecute("client", work)) {
+            work.run(); // the backend is closed, or no thread can be started
         }
+        // An interrupt ends only the wait for a connection. A thread that was interrupted before may have to release a
+        // lock.
+        boolean wasInterrupted = Thread.interrupted();
         try {
-            return await(reply, guard, deadline);
-        } catch (ExecutionException e) {
-            throw failure(e.getCause() == null ? e : e.getCause(), guard);
-        } catch (TimeoutException e) {
-            throw guard.withdraw() ? RedisErrors.queuedTooLong(serverName()) : RedisErrors.noAnswer(serverName(), e);
+            Futures.awaitEnd(ended, LockClock.system(), Duration.ofNanos(deadline.remainingNanos()), interrupt -> {
+                if (guard.withdrawIfUnsent()) {
+                    throw RequestFailures.interrupted(serverName(), interrupt);
+                }
+            });
+            return switch (reply.state()) {
+                case SUCCESS -> reply.resultNow();
+                case FAILED -> throw failure(reply.exceptionNow(), guard);
+                case RUNNING, CANCELLED ->
+                    throw guard.withdraw()
+                            ? RedisErrors.queuedTooLong(serverName())
+                            : RedisErrors.noAnswer(serverName(), new TimeoutException());
+            };
         } finally {
             reply.cancel(true); // ends the worker's wait for a connection, or for the client's next attempt
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 
@@ -90,28 +108,6 @@ public final class JedisScriptExecutor implements ScriptExecutor {
     /** Leaves the client open, because it belongs to the application. */
     @Override
     public void close() {}
-
-    /** An interrupt ends only the wait for a connection. A thread that was interrupted before may have to release a lock. */
-    private Object await(Future<Object> reply, GuardArgument guard, Deadline deadline)
-            throws ExecutionException, TimeoutException {
-        boolean interrupted = Thread.interrupted();
-        try {
-            while (true) {
-                try {
-                    return reply.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                    if (guard.withdrawIfUnsent()) {
-                        throw RequestFailures.interrupted(serverName(), e);
-                    }
-                }
-            }
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
-    }
 
     /** The client closes the pool of a former master. Only a client that is closed itself has no other pool. */
     private Object executeOnCurrentPool(Script.Call call, GuardArgument guard) {
