@@ -20,7 +20,7 @@
   <properties>
     <gradle.phase>process-resources</gradle.phase>
     <!-- Redisson would raise these libraries, so they are named here, and prefer its versions -->
-    <gradle.netty>4.2.16.Final</gradle.netty>
+    <gradle.netty>4.2.22.Final</gradle.netty>
     <gradle.dependencies>
       {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
       {"group": "io.polylock", "module": "lock-redis-support", "version": {"requires": "${project.version}"}},
