@@ -26,7 +26,9 @@ class LibraryVersionsTest {
     public static final class ByUrl implements Runnable {
         @Override
         public void run() {
-            new JdbcLockBackendFactory().open(BackendUrl.parse("jdbc:postgresql://localhost/shop")).close();
+            new JdbcLockBackendFactory()
+                    .open(BackendUrl.parse("jdbc:postgresql://localhost/shop"))
+                    .close();
         }
     }
 

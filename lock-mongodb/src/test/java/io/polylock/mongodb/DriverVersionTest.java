@@ -22,7 +22,9 @@ class DriverVersionTest {
     public static final class Start implements Runnable {
         @Override
         public void run() {
-            new MongoLockBackendFactory().open(BackendUrl.parse("mongodb://localhost/shop")).close();
+            new MongoLockBackendFactory()
+                    .open(BackendUrl.parse("mongodb://localhost/shop"))
+                    .close();
         }
     }
 }

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.migrating;
 
-import org.springframework.aop.target.SingletonTargetSource;
-import org.springframework.aop.framework.ProxyFactory;
-import io.polylock.ManagerOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockManager;
+import io.polylock.ManagerOptions;
 import io.polylock.integration.PolylockLockRegistry;
 import io.polylock.spring.Locked;
 import io.polylock.spring.PolylockAutoConfiguration;
@@ -15,6 +13,8 @@ import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.target.SingletonTargetSource;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -39,7 +39,8 @@ class ProxiedRegistryTest {
         @Bean
         LockManager proxiedManager(ManagerOptions options) {
             return ProxyFactory.getProxy(
-                    LockManager.class, new SingletonTargetSource(LockManager.open("memory:ProxiedRegistryTest", options)));
+                    LockManager.class,
+                    new SingletonTargetSource(LockManager.open("memory:ProxiedRegistryTest", options)));
         }
 
         @Bean

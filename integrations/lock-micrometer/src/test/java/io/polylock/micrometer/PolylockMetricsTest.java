@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.micrometer;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.Counter;
@@ -32,6 +29,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PolylockMetricsTest {
 
@@ -83,7 +83,8 @@ class PolylockMetricsTest {
     void aHoldIsTimedWithItsOutcome(ReleaseOutcome outcome, String tag) {
         metrics.released(new Released("orders/1", outcome, SECOND, 1));
 
-        assertThat(timer("polylock.hold", "outcome", tag).totalTime(TimeUnit.SECONDS)).isEqualTo(1);
+        assertThat(timer("polylock.hold", "outcome", tag).totalTime(TimeUnit.SECONDS))
+                .isEqualTo(1);
     }
 
     @Test

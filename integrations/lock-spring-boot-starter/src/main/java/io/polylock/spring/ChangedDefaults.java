@@ -2,7 +2,6 @@
 package io.polylock.spring;
 
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -21,8 +20,10 @@ final class ChangedDefaults implements SmartInitializingSingleton {
     private static final Log LOG = LogFactory.getLog(ChangedDefaults.class);
 
     // Spring Boot has a bean with the name of each configuration that it has selected.
-    private static final String HIKARI_OF_BOOT = "org.springframework.boot.jdbc.autoconfigure.DataSourceConfiguration$Hikari";
-    private static final String JCACHE_OF_BOOT = "org.springframework.boot.cache.autoconfigure.JCacheCacheConfiguration";
+    private static final String HIKARI_OF_BOOT =
+            "org.springframework.boot.jdbc.autoconfigure.DataSourceConfiguration$Hikari";
+    private static final String JCACHE_OF_BOOT =
+            "org.springframework.boot.cache.autoconfigure.JCacheCacheConfiguration";
 
     /** The types of Spring Boot's other pools, by the prefix of their settings. */
     private static final Map<String, String> POOLS = Map.of(

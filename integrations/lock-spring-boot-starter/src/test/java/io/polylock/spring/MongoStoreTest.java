@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import org.springframework.boot.data.mongodb.autoconfigure.DataMongoReactiveAutoConfiguration;
-import org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfiguration;
-import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
-import org.springframework.boot.mongodb.autoconfigure.MongoReactiveAutoConfiguration;
-import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.mongodb.ConnectionString;
@@ -24,7 +19,6 @@ import io.polylock.LockManager;
 import io.polylock.servers.MongoServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.spring.internal.store.LockStore;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,6 +43,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.config.DestructionAwareBeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfiguration;
+import org.springframework.boot.data.mongodb.autoconfigure.DataMongoReactiveAutoConfiguration;
+import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
+import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
+import org.springframework.boot.mongodb.autoconfigure.MongoReactiveAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -93,7 +92,8 @@ class MongoStoreTest {
     }
 
     private ApplicationContextRunner withClientOfBoot(String uri) {
-        return starter.withConfiguration(AutoConfigurations.of(MongoAutoConfiguration.class)).withPropertyValues("spring.mongodb.uri=" + uri);
+        return starter.withConfiguration(AutoConfigurations.of(MongoAutoConfiguration.class))
+                .withPropertyValues("spring.mongodb.uri=" + uri);
     }
 
     private ApplicationContextRunner withSpringData(String uri) {
@@ -124,13 +124,17 @@ class MongoStoreTest {
         assertLocksIn("polylock", withClientOfBoot(url));
         assertLocksIn("polylock", withClientOfBoot(otherUrl).withPropertyValues(property));
         assertLocksIn("polylock", withOwnClient().withPropertyValues(property));
-        assertLocksIn("polylock", withClientOfBoot(otherUrl).withBean(MongoConnectionDetails.class, () -> () -> new ConnectionString(url)));
+        assertLocksIn(
+                "polylock",
+                withClientOfBoot(otherUrl)
+                        .withBean(MongoConnectionDetails.class, () -> () -> new ConnectionString(url)));
     }
 
     @Test
     void doesNotGuessTheDatabaseOfAClient() {
         String remedy = "set spring.mongodb.database, or polylock.url";
-        ApplicationContextRunner withFactoryOfBoot = withOwnClient().withConfiguration(AutoConfigurations.of(DataMongoAutoConfiguration.class));
+        ApplicationContextRunner withFactoryOfBoot =
+                withOwnClient().withConfiguration(AutoConfigurations.of(DataMongoAutoConfiguration.class));
 
         assertRefused(withOwnClient(), remedy);
         assertRefused(withFactoryOfBoot, remedy);
@@ -217,7 +221,9 @@ class MongoStoreTest {
 
     @Test
     void refusesTheClientOfSpringBootBesideAReactiveOneOfTheApplication() {
-        ApplicationContextRunner reactive = withSpringData(otherUrl).withConfiguration(AutoConfigurations.of(MongoReactiveAutoConfiguration.class, DataMongoReactiveAutoConfiguration.class));
+        ApplicationContextRunner reactive = withSpringData(otherUrl)
+                .withConfiguration(AutoConfigurations.of(
+                        MongoReactiveAutoConfiguration.class, DataMongoReactiveAutoConfiguration.class));
         ApplicationContextRunner ownClient = reactive.withBean(
                 com.mongodb.reactivestreams.client.MongoClient.class,
                 () -> com.mongodb.reactivestreams.client.MongoClients.create(url));
@@ -293,8 +299,7 @@ class MongoStoreTest {
     }
 
     private ApplicationContextRunner withClient(Supplier<MongoClient> client) {
-        return starter.withBean(MongoClient.class, client)
-                .withPropertyValues("spring.mongodb.database=" + database);
+        return starter.withBean(MongoClient.class, client).withPropertyValues("spring.mongodb.database=" + database);
     }
 
     @Test
@@ -351,7 +356,11 @@ class MongoStoreTest {
     void aReactiveApplicationLeavesNoEventLoopBehind() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
 
-        assertLocksIn("polylock", withSpringData(url).withConfiguration(AutoConfigurations.of(MongoReactiveAutoConfiguration.class, DataMongoReactiveAutoConfiguration.class)));
+        assertLocksIn(
+                "polylock",
+                withSpringData(url)
+                        .withConfiguration(AutoConfigurations.of(
+                                MongoReactiveAutoConfiguration.class, DataMongoReactiveAutoConfiguration.class)));
 
         Eventually.until(
                 Duration.ofSeconds(30),

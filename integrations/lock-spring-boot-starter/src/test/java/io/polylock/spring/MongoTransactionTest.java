@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import org.springframework.boot.data.mongodb.autoconfigure.DataMongoReactiveAutoConfiguration;
-import org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfiguration;
-import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
-import org.springframework.boot.mongodb.autoconfigure.MongoReactiveAutoConfiguration;
-import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -31,6 +26,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfiguration;
+import org.springframework.boot.data.mongodb.autoconfigure.DataMongoReactiveAutoConfiguration;
+import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
+import org.springframework.boot.mongodb.autoconfigure.MongoReactiveAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -135,9 +134,7 @@ class MongoTransactionTest {
                 .withConfiguration(AutoConfigurations.of(DataMongoAutoConfiguration.class))
                 .withBean(Orders.class)
                 .withPropertyValues(
-                        "spring.mongodb.uri=" + server.url(),
-                        "polylock.answer-within=20s",
-                        "polylock.wait-for=30s");
+                        "spring.mongodb.uri=" + server.url(), "polylock.answer-within=20s", "polylock.wait-for=30s");
     }
 
     private static void inShop(String staleData, Consumer<Shop> test) {
@@ -291,7 +288,8 @@ class MongoTransactionTest {
     @Test
     void aReactiveApplicationLocksWithTheBlockingClientOfSpringBoot() {
         application()
-                .withConfiguration(AutoConfigurations.of(MongoReactiveAutoConfiguration.class, DataMongoReactiveAutoConfiguration.class))
+                .withConfiguration(AutoConfigurations.of(
+                        MongoReactiveAutoConfiguration.class, DataMongoReactiveAutoConfiguration.class))
                 .withUserConfiguration(Reactive.class)
                 .run(context -> {
                     Mono<String> work = context.getBean(ReactiveMongoTemplate.class)

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import org.springframework.boot.health.contributor.Status;
-import org.springframework.boot.health.contributor.HealthIndicator;
-import org.springframework.beans.factory.BeanFactory;
-import java.util.Objects;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -18,19 +14,22 @@ import io.polylock.shedlock.PolylockLockProvider;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.transaction.TransactionExecutionListener;
-import org.springframework.util.ClassUtils;
 
 /** The beans for libraries that an application may have, or lack. */
 class OptionalBeansTest {
@@ -111,8 +110,7 @@ class OptionalBeansTest {
 
     @Test
     void reportsTheHealthOfTheStore() {
-        runner
-                .run(context -> assertThat(status(context)).isEqualTo(Status.UP));
+        runner.run(context -> assertThat(status(context)).isEqualTo(Status.UP));
         // nothing listens on this port
         runner.withPropertyValues("polylock.url=redis://127.0.0.1:1", "polylock.answer-within=200ms")
                 .run(context -> assertThat(status(context)).isEqualTo(Status.DOWN));

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import org.springframework.aop.target.SingletonTargetSource;
-import io.polylock.servers.testing.Eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.ThreadLocks;
+import io.polylock.servers.testing.Eventually;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
@@ -27,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.target.SingletonTargetSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
@@ -103,7 +103,8 @@ class ProxiedManagerTest {
         String url = "polylock.url=memory:ProxiedManagerTest";
         this.context = switch (proxying) {
             case LAZY_INJECTION -> Application.start(LazyUser.class, url);
-            case ASPECT_WITH_JDK_PROXY -> Application.start(AdvisedUser.class, url, "spring.aop.proxy-target-class=false");
+            case ASPECT_WITH_JDK_PROXY ->
+                Application.start(AdvisedUser.class, url, "spring.aop.proxy-target-class=false");
             case ASPECT_WITH_CLASS_PROXY -> Application.start(AdvisedUser.class, url);
         };
         this.proxy = context.getBean(LazyUser.class).manager;
@@ -112,7 +113,10 @@ class ProxiedManagerTest {
 
     @BeforeEach
     void theManagerIsAProxy() {
-        assertThat(proxying == Proxying.ASPECT_WITH_CLASS_PROXY ? AopUtils.isCglibProxy(proxy) : AopUtils.isJdkDynamicProxy(proxy))
+        assertThat(
+                        proxying == Proxying.ASPECT_WITH_CLASS_PROXY
+                                ? AopUtils.isCglibProxy(proxy)
+                                : AopUtils.isJdkDynamicProxy(proxy))
                 .isTrue();
     }
 
@@ -157,10 +161,13 @@ class ProxiedManagerTest {
                 .run(other -> {
                     Stock inner = other.getBean(Stock.class);
 
-                    boolean isShared = stock.change(() -> inner.change(CurrentLease::get).equals(CurrentLease.get()));
+                    boolean isShared =
+                            stock.change(() -> inner.change(CurrentLease::get).equals(CurrentLease.get()));
 
                     assertThat(isShared).isTrue();
-                    assertThat(stock.changeLater(inner.changeLater(Mono.just("done"))).block()).isEqualTo("done");
+                    assertThat(stock.changeLater(inner.changeLater(Mono.just("done")))
+                                    .block())
+                            .isEqualTo("done");
                 });
     }
 
@@ -168,7 +175,8 @@ class ProxiedManagerTest {
     void anAspectSeesTheAcquisitionOfALockedMethod() {
         assertThat(stock.change(CurrentLease::get).lockName()).isEqualTo("stock");
 
-        context.getBeanProvider(Audit.class).ifAvailable(audit -> assertThat(audit.acquisitions).hasValue(1));
+        context.getBeanProvider(Audit.class)
+                .ifAvailable(audit -> assertThat(audit.acquisitions).hasValue(1));
     }
 
     @Test

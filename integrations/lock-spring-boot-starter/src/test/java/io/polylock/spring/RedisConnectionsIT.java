@@ -119,9 +119,10 @@ class RedisConnectionsIT {
         try (RedisServer secured = RedisServer.start(
                 RedisServerOptions.DEFAULTS.withTls(certificates).withPassword("secret"))) {
             Config config = new Config();
-            config.useSingleServer().setAddress("rediss://127.0.0.1:" + URI.create(secured.url()).getPort());
-            config
-                    .setPassword("secret")
+            config.useSingleServer()
+                    .setAddress(
+                            "rediss://127.0.0.1:" + URI.create(secured.url()).getPort());
+            config.setPassword("secret")
                     .setSslTruststore(certificates.trustStore().toUri().toURL())
                     .setSslTruststorePassword(TestCertificates.PASSWORD)
                     .setNameMapper(new NameMapper() {

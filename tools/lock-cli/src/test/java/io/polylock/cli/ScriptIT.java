@@ -50,7 +50,8 @@ class ScriptIT {
         program("tools/lock-cli/target/polylock.stamp", "");
 
         assertThat(printed(Map.of()))
-                .isEqualTo("polylock: needs a JDK 25 or newer, but " + java + " is version 8; set JAVA_HOME to a newer one\n");
+                .isEqualTo("polylock: needs a JDK 25 or newer, but " + java
+                        + " is version 8; set JAVA_HOME to a newer one\n");
     }
 
     private Path program(String name, String line) throws IOException {

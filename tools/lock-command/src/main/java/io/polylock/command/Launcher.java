@@ -9,7 +9,8 @@ final class Launcher {
     public static void main(String[] args) {
         int version = Runtime.version().feature();
         if (version < 25) {
-            System.err.println("polylock: needs Java 25 or newer, but this is version " + version + "; start the jar with a newer one");
+            System.err.println("polylock: needs Java 25 or newer, but this is version " + version
+                    + "; start the jar with a newer one");
             System.exit(ExitCodes.RUN_FAILED);
         }
         Main.main(args);

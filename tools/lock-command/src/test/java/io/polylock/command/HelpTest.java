@@ -16,12 +16,16 @@ class HelpTest {
     @ValueSource(strings = {"", "run ", "ls ", "release ", "quorum ", "quorum init ", "quorum status "})
     void eachCommandPrintsItsHelpAndTheVersion(String command) {
         assertThat(printed(command + "--help")).contains("polylock " + command).isEqualTo(printed(command + "-h"));
-        assertThat(printed(command + "--version")).startsWith("polylock ").hasLineCount(1).isEqualTo(printed(command + "-V"));
+        assertThat(printed(command + "--version"))
+                .startsWith("polylock ")
+                .hasLineCount(1)
+                .isEqualTo(printed(command + "-V"));
     }
 
     private static String printed(String arguments) {
         StringWriter out = new StringWriter();
-        assertThat(LockCommands.commandLine().setOut(new PrintWriter(out, true)).execute(arguments.split(" "))).isZero();
+        assertThat(LockCommands.commandLine().setOut(new PrintWriter(out, true)).execute(arguments.split(" ")))
+                .isZero();
         return out.toString();
     }
 }

@@ -65,17 +65,23 @@ class InstallationIT {
         assertThat(java.toFile().setExecutable(true)).isTrue();
 
         try (InstalledCommand polylock = new InstalledCommand(directory, "")) {
-            assertThat(polylock.start(builder -> builder.environment().put("JAVA_HOME", directory.toString()), "ls").result())
-                    .isEqualTo(new Result(125, "", "polylock: needs Java 25 or newer, but " + java + " is version " + version
-                            + "; set JAVA_HOME to a newer one\n"));
+            assertThat(polylock.start(builder -> builder.environment().put("JAVA_HOME", directory.toString()), "ls")
+                            .result())
+                    .isEqualTo(new Result(
+                            125,
+                            "",
+                            "polylock: needs Java 25 or newer, but " + java + " is version " + version
+                                    + "; set JAVA_HOME to a newer one\n"));
         }
     }
 
     @Test
     void anOlderJavaCanLoadTheMainClassOfTheJar() throws IOException {
-        try (JarFile jar = new JarFile(InstalledCommand.DIRECTORY.resolve("polylock.jar").toFile())) {
+        try (JarFile jar =
+                new JarFile(InstalledCommand.DIRECTORY.resolve("polylock.jar").toFile())) {
             String main = jar.getManifest().getMainAttributes().getValue("Main-Class");
-            byte[] code = jar.getInputStream(jar.getEntry(main.replace('.', '/') + ".class")).readAllBytes();
+            byte[] code = jar.getInputStream(jar.getEntry(main.replace('.', '/') + ".class"))
+                    .readAllBytes();
 
             assertThat(ClassFile.of().parse(code).majorVersion()).isEqualTo(ClassFile.JAVA_11_VERSION);
         }
@@ -85,25 +91,35 @@ class InstallationIT {
     void runAndLsUseThePreparedCacheAndIgnoreAStaleOrBrokenOne() {
         try (RedisServer server = RedisServer.start();
                 InstalledCommand polylock = new InstalledCommand(directory, server.url())) {
-            assertThat(polylock.script("cp \"$polylock\" \"$polylock.jar\" . && ./polylock --prepare").result())
+            assertThat(polylock.script("cp \"$polylock\" \"$polylock.jar\" . && ./polylock --prepare")
+                            .result())
                     .isEqualTo(new Result(0, "", ""));
 
             String both = "./polylock run cache echo ran && ./polylock ls";
             Result success = new Result(0, "ran\n", "polylock: no lock is held\n");
             // In this mode Java does not start unless it can use the cache.
-            assertThat(polylock.script("export POLYLOCK_JAVA_OPTIONS=-XX:AOTMode=on; " + both).result()).isEqualTo(success);
-            assertThat(polylock.script("touch -t 202001010000 polylock.jar; " + both).result()).isEqualTo(success);
-            assertThat(polylock.script("echo broken >polylock.aot; " + both).result()).isEqualTo(success);
+            assertThat(polylock.script("export POLYLOCK_JAVA_OPTIONS=-XX:AOTMode=on; " + both)
+                            .result())
+                    .isEqualTo(success);
+            assertThat(polylock.script("touch -t 202001010000 polylock.jar; " + both)
+                            .result())
+                    .isEqualTo(success);
+            assertThat(polylock.script("echo broken >polylock.aot; " + both).result())
+                    .isEqualTo(success);
         }
     }
 
     @Test
     void aFailedPreparationPrintsOnlyItsReasonAndLeavesNoCache() {
         try (InstalledCommand polylock = new InstalledCommand(directory, "")) {
-            Result result = polylock.script("cp \"$polylock\" \"$polylock.jar\" . && POLYLOCK_JAVA_OPTIONS=-Dpassword=hush ./polylock --prepare").result();
+            Result result = polylock.script(
+                            "cp \"$polylock\" \"$polylock.jar\" . && POLYLOCK_JAVA_OPTIONS=-Dpassword=hush ./polylock --prepare")
+                    .result();
 
             assertThat(result.code()).isEqualTo(125);
-            assertThat(result.out() + result.err()).startsWith("polylock: no store").hasLineCount(1);
+            assertThat(result.out() + result.err())
+                    .startsWith("polylock: no store")
+                    .hasLineCount(1);
             assertThat(directory.resolve("polylock.aot")).doesNotExist();
         }
     }
@@ -115,7 +131,8 @@ class InstallationIT {
         try (JarFile jar = new JarFile(file.toFile())) {
             assertThat(text(jar, "META-INF/services/" + LockBackendFactory.class.getName()))
                     .contains("Memory", "Redis", "Redisson", "Redlock", "Jdbc", "Mongo");
-            assertThat(text(jar, "META-INF/services/io.polylock.internal.EngineProvider")).contains("io.polylock.engine");
+            assertThat(text(jar, "META-INF/services/io.polylock.internal.EngineProvider"))
+                    .contains("io.polylock.engine");
             assertThat(text(jar, "META-INF/services/java.sql.Driver")).contains("org.postgresql.Driver");
             assertThat(jar.stream().map(ZipEntry::getName))
                     .contains("META-INF/LICENSE-polylock", "META-INF/LICENSE-redis-clients", "META-INF/LICENSE-kryo")

@@ -360,7 +360,9 @@ class RunIT {
     @CsvSource({"-v, --url", "--verbose, -u"})
     void verbosePrintsTheLogOfTheLibrary(String verbose, String url) {
         String takeAway = "\"$polylock\" release --force $POLYLOCK_NAME; exec sleep 600";
-        Result result = polylock.script("\"$polylock\" run %s %s $POLYLOCK_URL -t 10s log%s -c '%s'".formatted(verbose, url, verbose, takeAway)).result();
+        Result result = polylock.script("\"$polylock\" run %s %s $POLYLOCK_URL -t 10s log%s -c '%s'"
+                        .formatted(verbose, url, verbose, takeAway))
+                .result();
 
         // Without the option, the command replaces this line with one of its own.
         assertThat(result.err()).contains("polylock: WARNING the lease on lock 'log" + verbose + "'");
@@ -371,7 +373,9 @@ class RunIT {
         String first = polylock.run("run", "mark", "printenv", "POLYLOCK_RUN").out();
 
         assertThat(first).isNotBlank();
-        assertThat(polylock.run("run", "mark", "printenv", "POLYLOCK_RUN").out()).isNotBlank().isNotEqualTo(first);
+        assertThat(polylock.run("run", "mark", "printenv", "POLYLOCK_RUN").out())
+                .isNotBlank()
+                .isNotEqualTo(first);
     }
 
     @Test

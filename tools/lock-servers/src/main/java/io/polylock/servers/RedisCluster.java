@@ -94,7 +94,8 @@ public final class RedisCluster implements LockServer {
         return masters.stream()
                 .skip(1)
                 .map(node -> "," + node.server().host() + ":" + node.server().port())
-                .collect(Collectors.joining("", masters.getFirst().server().url().replace("redis:", "redis+cluster:"), ""));
+                .collect(Collectors.joining(
+                        "", masters.getFirst().server().url().replace("redis:", "redis+cluster:"), ""));
     }
 
     /** The nodes that were masters at the start. */

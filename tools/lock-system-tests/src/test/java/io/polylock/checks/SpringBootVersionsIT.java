@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.checks;
 
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.File;
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,7 +43,8 @@ class SpringBootVersionsIT {
     /** Returns the output of the script, and then its exit code. */
     private static String run(Path directory, String... versions) throws IOException, InterruptedException {
         Path output = directory.resolve("output");
-        Process script = new ProcessBuilder(Stream.concat(Stream.of(SCRIPT.toString()), Stream.of(versions)).toList())
+        Process script = new ProcessBuilder(Stream.concat(Stream.of(SCRIPT.toString()), Stream.of(versions))
+                        .toList())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();

@@ -49,7 +49,8 @@ final class PostgresBatchRenewal implements BatchStatements {
         List<LockRequest> notRenewed = requests.stream()
                 .filter(request -> !renewed.contains(Parameters.key(request)))
                 .toList();
-        // The renewed leases get their results only after the probe, and may expire meanwhile. So the probe gets half of the time.
+        // The renewed leases get their results only after the probe, and may expire meanwhile. So the probe gets half
+        // of the time.
         Iterator<RenewResult> reasons =
                 probeAll(notRenewed, deadline.share(2, Duration.ZERO)).iterator();
         List<RenewResult> results = new ArrayList<>(requests.size());

@@ -29,7 +29,8 @@ public final class ReplacedLibrary {
             classPath.add(Path.of(entry).toUri().toURL());
         }
         try (var loader = new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
-            Object instance = loader.loadClass(program.getName()).getConstructor().newInstance();
+            Object instance =
+                    loader.loadClass(program.getName()).getConstructor().newInstance();
             try {
                 Runnable.class.getMethod("run").invoke(instance);
             } catch (InvocationTargetException e) {

@@ -110,8 +110,7 @@ class SameBeansIT {
                         + "<version>1</version><packaging>pom</packaging><modules>" + modules + "</modules></project>");
         Files.writeString(
                 Files.createDirectory(directory.resolve(".mvn")).resolve("jvm.config"), "-XX:TieredStopAtLevel=1");
-        run(List.of(
-                "mvn", "-q", "-B", "dependency:build-classpath", "-Dmdep.outputFile=" + ListingProcess.CLASS_PATH));
+        run(List.of("mvn", "-q", "-B", "dependency:build-classpath", "-Dmdep.outputFile=" + ListingProcess.CLASS_PATH));
     }
 
     private List<String> listingCommand(List<Stack> stacks) {

@@ -20,25 +20,22 @@ record Stack(String name, List<String> artifacts, List<String> slices, List<Stri
 
     static List<Stack> all() {
         return List.of(
- of("jdbc", "data-jdbc-test", JDBC_STORE)
-                                .withSlices(
-                                        "jdbc.test.autoconfigure.JdbcTest",
-                                        "data.jdbc.test.autoconfigure.DataJdbcTest"),
-                        of("jpa", "data-jpa-test", JDBC_STORE).withSlices("data.jpa.test.autoconfigure.DataJpaTest"),
-                        of("r2dbc", "data-r2dbc-test", "polylockInnerAdvisor")
-                                .withSlices("data.r2dbc.test.autoconfigure.DataR2dbcTest"),
-                        of("mongodb", "data-mongodb-test").withSlices("data.mongodb.test.autoconfigure.DataMongoTest"),
-                        of("kafka", "kafka"),
-                        of("jooq", "jooq-test", JDBC_STORE)
-                                .withSlices("jooq.test.autoconfigure.JooqTest"),
-                        of("mybatis", "org.mybatis.spring.boot:mybatis-spring-boot-starter:4.1.0", JDBC_STORE),
-                        of("redis", "data-redis-test", "polylockRedisStore")
-                                .withSlices("data.redis.test.autoconfigure.DataRedisTest"),
-                        of("redisson", "org.redisson:redisson-spring-boot-starter:4.9.0", "polylockRedissonStore"),
-                        of("mvc", "webmvc-test actuator", "polylockExceptionResolver", "polylockMetrics")
-                                .withSlices("webmvc.test.autoconfigure.WebMvcTest"),
-                        of("webflux", "webflux-test", "polylockWebExceptionHandler")
-                                .withSlices("webflux.test.autoconfigure.WebFluxTest"));
+                of("jdbc", "data-jdbc-test", JDBC_STORE)
+                        .withSlices("jdbc.test.autoconfigure.JdbcTest", "data.jdbc.test.autoconfigure.DataJdbcTest"),
+                of("jpa", "data-jpa-test", JDBC_STORE).withSlices("data.jpa.test.autoconfigure.DataJpaTest"),
+                of("r2dbc", "data-r2dbc-test", "polylockInnerAdvisor")
+                        .withSlices("data.r2dbc.test.autoconfigure.DataR2dbcTest"),
+                of("mongodb", "data-mongodb-test").withSlices("data.mongodb.test.autoconfigure.DataMongoTest"),
+                of("kafka", "kafka"),
+                of("jooq", "jooq-test", JDBC_STORE).withSlices("jooq.test.autoconfigure.JooqTest"),
+                of("mybatis", "org.mybatis.spring.boot:mybatis-spring-boot-starter:4.1.0", JDBC_STORE),
+                of("redis", "data-redis-test", "polylockRedisStore")
+                        .withSlices("data.redis.test.autoconfigure.DataRedisTest"),
+                of("redisson", "org.redisson:redisson-spring-boot-starter:4.9.0", "polylockRedissonStore"),
+                of("mvc", "webmvc-test actuator", "polylockExceptionResolver", "polylockMetrics")
+                        .withSlices("webmvc.test.autoconfigure.WebMvcTest"),
+                of("webflux", "webflux-test", "polylockWebExceptionHandler")
+                        .withSlices("webflux.test.autoconfigure.WebFluxTest"));
     }
 
     private static Stack of(String name, String artifacts, String... ownBeans) {
@@ -46,7 +43,13 @@ record Stack(String name, List<String> artifacts, List<String> slices, List<Stri
     }
 
     private Stack withSlices(String... annotations) {
-        return new Stack(name, artifacts, Stream.of(annotations).map(annotation -> BOOT + "." + annotation).toList(), ownBeans);
+        return new Stack(
+                name,
+                artifacts,
+                Stream.of(annotations)
+                        .map(annotation -> BOOT + "." + annotation)
+                        .toList(),
+                ownBeans);
     }
 
     String pom() {

@@ -11,7 +11,8 @@ final class Launcher {
     public static void main(String[] args) {
         int version = Runtime.version().feature();
         if (version < 25) {
-            System.err.println("the kit needs Java 25 or newer, but this is version " + version + "; start the jar with a newer one");
+            System.err.println("the kit needs Java 25 or newer, but this is version " + version
+                    + "; start the jar with a newer one");
             System.exit(CommandLine.ExitCode.USAGE);
         }
         TckMain.main(args);

@@ -83,7 +83,8 @@ class TckJarIT {
     void anOlderJavaCanLoadItsMainClass() throws IOException {
         try (JarFile jar = new JarFile(JAR.toFile())) {
             String main = jar.getManifest().getMainAttributes().getValue("Main-Class");
-            byte[] code = jar.getInputStream(jar.getEntry(main.replace('.', '/') + ".class")).readAllBytes();
+            byte[] code = jar.getInputStream(jar.getEntry(main.replace('.', '/') + ".class"))
+                    .readAllBytes();
 
             assertThat(ClassFile.of().parse(code).majorVersion()).isEqualTo(ClassFile.JAVA_11_VERSION);
         }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.advice;
 
-import io.polylock.engine.internal.integration.ThreadHolds;
 import io.micrometer.observation.ObservationRegistry;
 import io.polylock.LockManager;
+import io.polylock.engine.internal.integration.ThreadHolds;
 import io.polylock.spring.LockTimeoutTranslator;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.call.Attempts;
@@ -20,7 +20,6 @@ import io.polylock.spring.internal.reactive.EventLoopCall;
 import io.polylock.spring.internal.reactive.ReactiveCall;
 import io.polylock.spring.internal.store.LockManagerOpener;
 import java.util.SortedMap;
-import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;

@@ -73,7 +73,8 @@ public final class ThreadLeases {
 
     /** Returns the locks of this thread that a call uses. */
     List<HeldLocks> joinedBy(LockedCall call) {
-        return HeldLocks.joinedBy(call, locksOf(call.names().stream().map(name -> new Key(call.managerBehindProxy(), name))));
+        return HeldLocks.joinedBy(
+                call, locksOf(call.names().stream().map(name -> new Key(call.managerBehindProxy(), name))));
     }
 
     boolean isInCallWith(HeldLocks locks) {

@@ -22,7 +22,8 @@ record NullParts(ExpressionState state) {
     boolean existIn(SpelNode node) {
         return switch (node) {
             case OpPlus _ -> childrenOf(node).anyMatch(part -> part.getValue(state) == null || existIn(part));
-            case Ternary _ -> existIn(node.getChild(Boolean.TRUE.equals(node.getChild(0).getValue(state)) ? 1 : 2));
+            case Ternary _ ->
+                existIn(node.getChild(Boolean.TRUE.equals(node.getChild(0).getValue(state)) ? 1 : 2));
             case Elvis _ -> existIn(node.getChild(node.getChild(0).getValue(state) != null ? 0 : 1));
             case Projection projection -> existInAnyElement(projection);
             case CompoundExpression steps -> existInAnyStep(steps);

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.store;
 
-import org.springframework.boot.mongodb.autoconfigure.PropertiesMongoConnectionDetails;
-import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
 import com.mongodb.ConnectionString;
 import com.mongodb.MongoClientSettings;
 import com.mongodb.client.MongoClient;
@@ -21,11 +19,12 @@ import java.util.stream.Stream;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
+import org.springframework.boot.mongodb.autoconfigure.PropertiesMongoConnectionDetails;
 import org.springframework.core.env.Environment;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
 /** Opens the backend on the database of the application, with a client that has the settings of the application's. */
@@ -138,8 +137,10 @@ public final class MongoOfApplication {
     private static final class SpringBoot {
 
         /** Leaves out the default of Spring Boot, whose database "test" the application has not chosen. */
-        static Optional<ConnectionString> connectionString(ConfigurableListableBeanFactory beans, Environment environment) {
-            return Optional.ofNullable(beans.getBeanProvider(MongoConnectionDetails.class).getIfUnique())
+        static Optional<ConnectionString> connectionString(
+                ConfigurableListableBeanFactory beans, Environment environment) {
+            return Optional.ofNullable(
+                            beans.getBeanProvider(MongoConnectionDetails.class).getIfUnique())
                     .filter(details -> environment.containsProperty("spring.mongodb.uri")
                             || !(details instanceof PropertiesMongoConnectionDetails))
                     .map(MongoConnectionDetails::getConnectionString);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.store;
 
-import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
@@ -12,20 +11,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisSocketConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettucePoolingClientConfiguration;
-import org.springframework.util.ClassUtils;
 
 /** The settings of Spring Data Redis, on each version of Spring Boot. No test connects. */
 class RedisStoreTest {
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
-            .withConfiguration(AutoConfigurations.of(
-                    PolylockAutoConfiguration.class,
-                    DataRedisAutoConfiguration.class))
+            .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class, DataRedisAutoConfiguration.class))
             .withPropertyValues("polylock.url=memory:RedisStoreTest");
 
     @ParameterizedTest
