@@ -25,10 +25,12 @@ record EndCheck(World world, List<Client> clients, LockBackend store) {
         for (Client client : open) {
             require(client.backend.subscriptions() == 0, client.name + " has a subscription");
             require(EngineInternals.queues(client.manager) == 0, client.name + " has a queue");
-            require(EngineInternals.timerTasks(client.manager) == 0, client.name + " has a task of its timer");
         }
-        // A manager does not cancel its shared timer, which ends with the longest TTL.
-        require(world.schedule.timers() <= open.size(), world.schedule.timers() + " timers are set");
+        // A manager does not cancel the timer of a batch of renewals, which ends with the longest TTL.
+        int batches = open.stream()
+                .mapToInt(client -> EngineInternals.renewalBatches(client.manager))
+                .sum();
+        require(world.schedule.timers() <= batches, world.schedule.timers() + " timers are set");
         world.sleep(Setup.LONGEST_TTL);
         require(world.schedule.timers() == 0, "a timer is set after the longest TTL");
         require(world.schedule.threads() == 1, "a task has not ended");

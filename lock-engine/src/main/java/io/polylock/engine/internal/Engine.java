@@ -55,7 +55,7 @@ public final class Engine {
         context = EngineContext.of(backend, options, settings);
         lifecycle = new ManagerLifecycle(context.clock(), options.maxWaitingCalls());
         firstConnection = new FirstConnection(context, options.connectWithin());
-        waitQueues = new WaitQueues(context.clock(), context.sharedTimer(), settings, context.overtime());
+        waitQueues = new WaitQueues(context.clock(), context.timer(), settings, context.overtime());
         renewals = new RenewalScheduler(context);
         LeaseFactory leaseFactory = new LeaseFactory(context, lifecycle, waitQueues, renewals);
         releaser = new LeaseReleaser(context, lifecycle, waitQueues, leaseFactory);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spi.support;
 
-import io.polylock.engine.internal.concurrent.SharedTimer;
+import io.polylock.engine.internal.concurrent.SafeTimer;
 import io.polylock.engine.internal.support.FullHeap;
 import io.polylock.engine.internal.support.Futures;
 import io.polylock.spi.Deadline;
@@ -32,7 +32,7 @@ public final class BackendThreads implements AutoCloseable {
     private final String name;
     private final LockClock clock;
     private final LockClock.Workers workers;
-    private final SharedTimer timer;
+    private final SafeTimer timer;
     private final Map<String, Executor> pools = new ConcurrentHashMap<>();
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -49,7 +49,7 @@ public final class BackendThreads implements AutoCloseable {
         this.name = name;
         this.clock = clock;
         this.workers = clock.newWorkers(name);
-        this.timer = new SharedTimer(clock, workers);
+        this.timer = new SafeTimer(workers);
     }
 
     /**

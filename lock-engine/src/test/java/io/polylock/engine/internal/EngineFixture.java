@@ -10,7 +10,7 @@ import io.polylock.engine.internal.common.EngineSettings;
 import io.polylock.engine.internal.common.LockOptions;
 import io.polylock.engine.internal.common.Overtime;
 import io.polylock.engine.internal.common.Slot;
-import io.polylock.engine.internal.concurrent.SharedTimer;
+import io.polylock.engine.internal.concurrent.SafeTimer;
 import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.lease.ActiveLease;
 import io.polylock.engine.internal.lease.Grant;
@@ -141,17 +141,14 @@ public final class EngineFixture implements AutoCloseable {
     /** Returns queues that do not belong to the manager. */
     public WaitQueues newWaitQueues() {
         return new WaitQueues(
-                clock,
-                new SharedTimer(clock, clock.newWorkers("queues")),
-                EngineSettings.DEFAULTS,
-                Overtime.of(TIMEOUT));
+                clock, new SafeTimer(clock.newWorkers("queues")), EngineSettings.DEFAULTS, Overtime.of(TIMEOUT));
     }
 
     /** Returns a lease that the store does not know, in an engine that has no other leases. */
     public static ActiveLease lease(EngineContext engineContext) {
         ManagerLifecycle managerLifecycle = new ManagerLifecycle(engineContext.clock(), Integer.MAX_VALUE);
         WaitQueues waitQueues = new WaitQueues(
-                engineContext.clock(), engineContext.sharedTimer(), EngineSettings.DEFAULTS, Overtime.of(TIMEOUT));
+                engineContext.clock(), engineContext.timer(), EngineSettings.DEFAULTS, Overtime.of(TIMEOUT));
         RenewalScheduler renewals = new RenewalScheduler(engineContext);
         LeaseFactory leaseFactory = new LeaseFactory(engineContext, managerLifecycle, waitQueues, renewals);
         return new ActiveLease(

@@ -34,10 +34,9 @@ public final class EngineInternals {
         return ((WaitQueues) read(QUEUES, read(ENGINE, manager))).size();
     }
 
-    /** Returns the number of tasks of the shared timer, without those of batches of renewals, which stay until they are due. */
-    public static int timerTasks(LockManager manager) {
-        Engine engine = (Engine) read(ENGINE, manager);
-        return context(engine).sharedTimer().size() - ((RenewalScheduler) read(RENEWALS, engine)).size();
+    /** Returns the number of batches of renewals. Each keeps its timer until it is due. */
+    public static int renewalBatches(LockManager manager) {
+        return ((RenewalScheduler) read(RENEWALS, read(ENGINE, manager))).size();
     }
 
     public static OwnerToken ownerOf(LeaseHandle lease) {

@@ -66,7 +66,7 @@ public final class CompletionPool implements Executor {
 
     private final Job job;
     private final LockClock clock;
-    private final SharedTimer sharedTimer;
+    private final SafeTimer timer;
     private final int threads;
     private final Executor pool;
     private final Executor sparePool;
@@ -79,12 +79,12 @@ public final class CompletionPool implements Executor {
     private final AtomicBoolean checkPlanned = new AtomicBoolean();
     private final AtomicBoolean warned = new AtomicBoolean();
 
-    public CompletionPool(Job job, LockClock clock, LockClock.Workers workers, SharedTimer sharedTimer, int threads) {
+    public CompletionPool(Job job, LockClock clock, LockClock.Workers workers, SafeTimer timer, int threads) {
         this.job = job;
         this.clock = clock;
-        this.sharedTimer = sharedTimer;
+        this.timer = timer;
         this.threads = threads;
-        this.pool = ReliableExecutor.of(workers, job.threadName, threads, sharedTimer);
+        this.pool = ReliableExecutor.of(workers, job.threadName, threads, timer);
         this.sparePool = workers.lane(job.threadName + "-spare", job.mostSpareThreads);
     }
 
@@ -122,9 +122,7 @@ public final class CompletionPool implements Executor {
             return;
         }
         if (!BestEffort.isolate(
-                Level.DEBUG,
-                "no timer for stages",
-                FullHeap.repeating(() -> sharedTimer.after(INTERVAL, this::check)))) {
+                Level.DEBUG, "no timer for stages", FullHeap.repeating(() -> timer.after(INTERVAL, this::check)))) {
             checkPlanned.set(false);
         }
     }

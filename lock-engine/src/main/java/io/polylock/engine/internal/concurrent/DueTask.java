@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.engine.internal.concurrent;
 
-import io.polylock.engine.internal.support.FullHeap;
-import io.polylock.engine.internal.support.SafeLog;
-import java.lang.System.Logger.Level;
 import java.util.Optional;
 import java.util.SortedSet;
 
@@ -18,16 +15,6 @@ record DueTask(long dueNanos, long sequence, Runnable action) implements Compara
         Optional<DueTask> first = Optional.of(tasks.first());
         tasks.remove(first.get());
         return first;
-    }
-
-    /** Logs a failure. */
-    void run() {
-        try {
-            FullHeap.awaitRoom();
-            FullHeap.repeat(action);
-        } catch (Throwable e) {
-            SafeLog.log(Level.WARNING, "a task of the timer failed", e);
-        }
     }
 
     @Override

@@ -15,17 +15,17 @@ public final class ReliableExecutor implements Executor {
     private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
     private final Executor pool;
-    private final SharedTimer sharedTimer;
+    private final SafeTimer timer;
 
-    public ReliableExecutor(Executor pool, SharedTimer sharedTimer) {
+    public ReliableExecutor(Executor pool, SafeTimer timer) {
         this.pool = pool;
-        this.sharedTimer = sharedTimer;
+        this.timer = timer;
     }
 
     /** Creates a pool as {@link LockClock.Workers#lane} does, also after the workers were closed. */
-    public static Executor of(LockClock.Workers workers, String name, int threads, SharedTimer sharedTimer) {
+    public static Executor of(LockClock.Workers workers, String name, int threads, SafeTimer timer) {
         try {
-            return new ReliableExecutor(workers.lane(name, threads), sharedTimer);
+            return new ReliableExecutor(workers.lane(name, threads), timer);
         } catch (RejectedExecutionException closed) {
             return Runnable::run;
         }
@@ -38,7 +38,7 @@ public final class ReliableExecutor implements Executor {
         } catch (RejectedExecutionException poolClosed) {
             task.run();
         } catch (RuntimeException | Error noThread) {
-            sharedTimer.after(RETRY_DELAY, () -> execute(task));
+            timer.after(RETRY_DELAY, () -> execute(task));
         }
     }
 }

@@ -13,8 +13,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Runs delayed tasks on a thread that starts on demand. The scheduled executor of the JDK allocates while it waits, so a full heap ends
- * its thread and leaves its tasks behind. Thread-safe; tasks run outside the monitor.
+ * Runs delayed tasks on a thread that starts on demand. The scheduled executor of the JDK allocates while it waits, so a full heap
+ * ends its thread and leaves its tasks behind. Thread-safe; tasks run outside the monitor.
+ *
+ * <p>Most tasks are cancelled before they are due. So the thread is woken only for a task that is due before its planned wake-up,
+ * and never by a cancellation.
  */
 final class TimerThread {
 
@@ -35,6 +38,14 @@ final class TimerThread {
     @GuardedBy("this")
     private long lastSequence;
 
+    /** The time at which the thread will look at its tasks again. */
+    @GuardedBy("this")
+    private long plannedWakeUpNanos;
+
+    /** The last time at which a task was added or waiting. The thread ends {@link #IDLE_NANOS} later. */
+    @GuardedBy("this")
+    private long lastUseNanos;
+
     @GuardedBy("this")
     private boolean closed;
 
@@ -45,7 +56,8 @@ final class TimerThread {
 
     synchronized LockClock.Scheduled after(Duration delay, Runnable action) {
         long nanos = Math.clamp(Checks.saturatedNanos(delay), 0, LONGEST_DELAY_NANOS);
-        DueTask task = new DueTask(clock.nanoTime() + nanos, ++lastSequence, action);
+        lastUseNanos = clock.nanoTime();
+        DueTask task = new DueTask(lastUseNanos + nanos, ++lastSequence, action);
         if (!closed) {
             if (thread.isEmpty()) {
                 Optional<Thread> started = Optional.of(threads.newThread(FullHeap.repeating(this::serve)));
@@ -53,7 +65,8 @@ final class TimerThread {
                 thread = started;
             }
             tasks.add(task);
-            if (tasks.first().sequence() == task.sequence()) {
+            if (task.dueNanos() - plannedWakeUpNanos < 0) {
+                plannedWakeUpNanos = task.dueNanos();
                 LockSupport.unpark(thread.get());
             }
         }
@@ -71,23 +84,26 @@ final class TimerThread {
     }
 
     private void serve() {
-        long lastUse = clock.nanoTime();
         while (true) {
-            long now = clock.nanoTime();
-            long pause = IDLE_NANOS - (now - lastUse);
-            Optional<DueTask> due = Optional.empty();
+            long pause;
+            Optional<DueTask> due;
             synchronized (this) {
-                if (!tasks.isEmpty()) {
-                    lastUse = now;
+                long now = clock.nanoTime();
+                if (tasks.isEmpty()) {
+                    pause = IDLE_NANOS - (now - lastUseNanos);
+                    if (closed || pause <= 0) {
+                        thread = Optional.empty();
+                        return;
+                    }
+                } else {
+                    lastUseNanos = now;
                     pause = Math.min(IDLE_NANOS, tasks.first().dueNanos() - now);
-                    due = DueTask.takeFrom(tasks, now);
-                } else if (closed || pause <= 0) {
-                    thread = Optional.empty();
-                    return;
                 }
+                plannedWakeUpNanos = now + pause;
+                due = DueTask.takeFrom(tasks, now);
             }
             if (due.isPresent()) {
-                due.get().run();
+                SafeTimer.runSafely(due.get().action());
             } else if (!Thread.interrupted()) {
                 LockSupport.parkNanos(pause);
             }

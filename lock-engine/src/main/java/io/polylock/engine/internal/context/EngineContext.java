@@ -7,7 +7,7 @@ import io.polylock.engine.internal.common.Overtime;
 import io.polylock.engine.internal.concurrent.CompletionPool;
 import io.polylock.engine.internal.concurrent.FutureCompleter;
 import io.polylock.engine.internal.concurrent.ReliableExecutor;
-import io.polylock.engine.internal.concurrent.SharedTimer;
+import io.polylock.engine.internal.concurrent.SafeTimer;
 import io.polylock.engine.internal.event.EventPublisher;
 import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.engine.internal.request.ServerLimiters;
@@ -39,7 +39,7 @@ public record EngineContext(
         Store store,
         LockClock clock,
         LockClock.Workers workers,
-        SharedTimer sharedTimer,
+        SafeTimer timer,
         EngineSettings settings,
         Duration answerWithin,
         EventPublisher eventPublisher,
@@ -61,7 +61,7 @@ public record EngineContext(
         Store store = new Store(backend);
         EngineSettings.Threads threads = settings.threads();
         LockClock.Workers workers = clock.newWorkers("polylock");
-        SharedTimer timer = new SharedTimer(clock, workers);
+        SafeTimer timer = new SafeTimer(workers);
         FutureCompleter finisher = new FutureCompleter(clock);
         Executor stepPool = ReliableExecutor.of(workers, "step", threads.asyncSteps(), timer);
         Executor callbackPool =

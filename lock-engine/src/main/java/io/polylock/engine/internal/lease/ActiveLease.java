@@ -241,8 +241,7 @@ public final class ActiveLease {
 
     /** Starts the timer that reports the loss of the lease at the end of its validity. */
     public void scheduleExpiry() {
-        state.setExpiryCheck(
-                () -> context.sharedTimer().after(Duration.ofNanos(state.remainingNanos()), this::checkExpiry));
+        state.setExpiryCheck(() -> context.timer().after(Duration.ofNanos(state.remainingNanos()), this::checkExpiry));
     }
 
     /** Runs on the timer. If a renewal has moved the end of the validity meanwhile, the timer is set for the new end. */

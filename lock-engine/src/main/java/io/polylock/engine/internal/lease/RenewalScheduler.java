@@ -169,7 +169,7 @@ public final class RenewalScheduler {
     private Set<ActiveLease> newBatch(BatchKey key) {
         // The task runs again after an OutOfMemoryError, and must not lose the leases that it has taken.
         List<ActiveLease> taken = new ArrayList<>();
-        context.sharedTimer().after(Duration.ofNanos(key.dueNanos - context.nanoTime()), () -> startBatch(key, taken));
+        context.timer().after(Duration.ofNanos(key.dueNanos - context.nanoTime()), () -> startBatch(key, taken));
         return new LinkedHashSet<>();
     }
 

@@ -86,7 +86,7 @@ final class SignalFollowUp {
         long id = ++lastId;
         try {
             LockClock.Scheduled timer =
-                    FullHeap.get(() -> context.sharedTimer().after(DELAY, () -> start(name, id, attempt)));
+                    FullHeap.get(() -> context.timer().after(DELAY, () -> start(name, id, attempt)));
             Optional.ofNullable(planned.put(name, new Planned(id, timer)))
                     .ifPresent(earlier -> earlier.timer().cancel());
         } catch (RuntimeException | Error noTimer) {

@@ -6,7 +6,7 @@ import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
 import io.polylock.engine.internal.common.EngineSettings;
 import io.polylock.engine.internal.common.Overtime;
-import io.polylock.engine.internal.concurrent.SharedTimer;
+import io.polylock.engine.internal.concurrent.SafeTimer;
 import io.polylock.engine.internal.lease.ActiveLease;
 import io.polylock.engine.internal.lease.LeaseHandle;
 import io.polylock.engine.internal.queue.Waiter.State;
@@ -46,7 +46,7 @@ import java.util.stream.Stream;
 public final class WaitQueues {
 
     private final LockClock clock;
-    private final SharedTimer timer;
+    private final SafeTimer timer;
     private final EngineSettings engineSettings;
     private final Overtime overtime;
 
@@ -90,7 +90,7 @@ public final class WaitQueues {
         }
     }
 
-    public WaitQueues(LockClock clock, SharedTimer timer, EngineSettings engineSettings, Overtime overtime) {
+    public WaitQueues(LockClock clock, SafeTimer timer, EngineSettings engineSettings, Overtime overtime) {
         this.clock = clock;
         this.timer = timer;
         this.engineSettings = engineSettings;

@@ -53,10 +53,12 @@ class RenewalTest {
     }
 
     @Test
-    void allLeasesShareOneTimer() {
-        engineFixture.acquire();
-        engineFixture.acquire(engineFixture.manager.lock("another").withTtl(Duration.ofSeconds(1)));
-        engineFixture.clock.advance(EngineFixture.TTL.multipliedBy(10));
+    void leasesThatEndAtOnceLeaveOnlyTheTimerOfTheirBatch() {
+        for (int i = 0; i < 1_000; i++) {
+            Lease lease = engineFixture.acquire();
+            assertThat(timers).hasSize(2);
+            lease.release();
+        }
         assertThat(timers).hasSize(1);
     }
 

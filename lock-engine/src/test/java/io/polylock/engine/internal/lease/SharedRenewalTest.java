@@ -369,20 +369,17 @@ class SharedRenewalTest {
     }
 
     @Test
-    void endedLeasesLeaveNoTimersBehind() {
+    void endedLeasesLeaveNoBatchesBehind() {
         EngineContext engineContext = EngineFixture.newEngineContext(engineFixture.backend, engineFixture.clock);
         RenewalScheduler scheduler = new RenewalScheduler(engineContext);
         for (int i = 0; i < 1_000; i++) {
             ActiveLease lease = EngineFixture.lease(engineContext);
             lease.scheduleExpiry();
             scheduler.schedule(lease);
-            assertThat(engineContext.sharedTimer().size()).isEqualTo(2);
             lease.lose(LossCause.CLOSED);
         }
-        assertThat(engineContext.sharedTimer().size()).isOne();
         assertThat(scheduler.size()).isOne();
         engineFixture.clock.advance(EngineFixture.TTL);
-        assertThat(engineContext.sharedTimer().size()).isZero();
         assertThat(scheduler.size()).isZero();
         engineContext.workers().close();
     }
