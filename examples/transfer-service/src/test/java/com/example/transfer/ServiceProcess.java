@@ -110,7 +110,7 @@ final class ServiceProcess implements AutoCloseable {
     /** Asks the process to end (SIGTERM). */
     void terminate() {
         // not by Process, which would also close the pipes
-        boolean unused = jvm.process().toHandle().destroy();
+        var _ = jvm.process().toHandle().destroy();
     }
 
     /** Waits until the process has ended, and returns its exit code. */

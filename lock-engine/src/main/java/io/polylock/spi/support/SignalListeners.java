@@ -89,6 +89,9 @@ public final class SignalListeners {
         PENDING_SIGNAL
     }
 
+    /** Creates an empty set of subscriptions. */
+    public SignalListeners() {}
+
     /** Adds a subscription, also if the listener already has one, and returns the result for {@link ReleaseSignals#watch}. */
     public Subscription add(LockName name, SignalListener listener) {
         Subscriber subscriber = subscribe(name.value(), listener);

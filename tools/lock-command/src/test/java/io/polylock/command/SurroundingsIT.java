@@ -60,7 +60,8 @@ class SurroundingsIT {
             $user env -i REPORT="$REPORT" JAVA_HOME="$JAVA_HOME" POLYLOCK_URL="$POLYLOCK_URL" $run ../probe >/dev/full
             """);
 
-    private static final String COMPARISON = """
+    private static String comparison(String shell, String surroundings) {
+        return """
             chmod 755 . probe; cp "$polylock" "$polylock.jar" .; chmod a+r polylock*
             export REPORT=$PWD/report
             for run in '' "%s $PWD/polylock run $PWD"; do
@@ -70,7 +71,8 @@ class SurroundingsIT {
             done
             chmod -R u+r .
             diff seen seen-locked; grep -x probed seen
-            """;
+            """.formatted(shell, surroundings);
+    }
 
     @TempDir
     private Path directory;
@@ -82,7 +84,7 @@ class SurroundingsIT {
 
     static Stream<String> comparisons() {
         return SURROUNDINGS.stream()
-                .flatMap(each -> Stream.of("sh", "bash --posix").map(shell -> COMPARISON.formatted(shell, each)));
+                .flatMap(each -> Stream.of("sh", "bash --posix").map(shell -> comparison(shell, each)));
     }
 
     @ParameterizedTest(name = "{index}")

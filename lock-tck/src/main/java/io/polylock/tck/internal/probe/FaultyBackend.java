@@ -258,7 +258,7 @@ public final class FaultyBackend implements LockBackend {
             return withFaults((BatchRenewal) feature);
         }
         if (type == ReadLeases.class) {
-            return withFaults((ReadLeases) feature);
+            return ReadLeases.of(this, request -> holdingBack((ReadLeases) feature, request));
         }
         return type == ReleaseSignals.class ? withFaults((ReleaseSignals) feature) : feature;
     }
@@ -271,10 +271,6 @@ public final class FaultyBackend implements LockBackend {
                 return onHandOver.around(() -> feature.handOver(giver, heir));
             }
         };
-    }
-
-    private ReadLeases withFaults(ReadLeases feature) {
-        return ReadLeases.of(this, request -> holdingBack(feature, request));
     }
 
     /** Holding back readers is a part of acquiring, and has its fault. */
