@@ -328,8 +328,7 @@ public final class HostListScenarios {
             for (int i = 0; i < 3; i++) {
                 var _ = granted(client.backend(), Outages.unused(Outages.PATIENCE));
                 firewall.dropSilently();
-                var unusedFailure =
-                        catchThrowable(() -> client.backend().tryAcquire(Outages.unused(Duration.ofSeconds(2))));
+                var _ = catchThrowable(() -> client.backend().tryAcquire(Outages.unused(Duration.ofSeconds(2))));
             }
             int lost = firewall.dropNextConnection();
             Eventually.until(Outages.PATIENCE, () -> firewall.opened() > lost + 2);

@@ -80,7 +80,7 @@ class OvertimeTest {
         Lease holder = engine.acquire();
         CompletableFuture<Lease> first = engine.startWaiter(WAIT);
         CompletableFuture<Lease> second = engine.startWaiter(WAIT);
-        var unusedReader = engine.lock.withMode(LockMode.READ).acquireAsync(WAIT);
+        var _ = engine.lock.withMode(LockMode.READ).acquireAsync(WAIT);
         for (int i = 0; i < 7; i++) {
             engine.failureOf(() -> engine.lock.acquire(WAIT.dividedBy(10)));
         }

@@ -183,9 +183,9 @@ class RequestQueueTest {
         List<String> sent = new ArrayList<>();
         RequestQueue<String, String> queue =
                 newQueue(2, batch -> batch.forEach(request -> sent.add(request.content())));
-        var unusedWritten = clock.fork(() -> queue.call("written", threads.deadlineIn(LIMIT), BatchedRequest::claim));
+        var _ = clock.fork(() -> queue.call("written", threads.deadlineIn(LIMIT), BatchedRequest::claim));
         clock.advance(Duration.ZERO);
-        var unusedDeclined = clock.fork(() -> queue.call("declined", threads.deadlineIn(LIMIT), _ -> {}));
+        var _ = clock.fork(() -> queue.call("declined", threads.deadlineIn(LIMIT), _ -> {}));
         clock.advance(Duration.ZERO);
 
         senders.remove().run();

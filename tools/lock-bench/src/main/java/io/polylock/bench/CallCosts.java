@@ -46,7 +46,7 @@ final class CallCosts {
         print.println("|---|---:|---:|---:|");
         try (RedisServer server = RedisServer.start()) {
             for (Kind kind : KINDS) {
-                var unusedWarmUp = row(server.url(), kind, COUNTS.get(1));
+                var _ = row(server.url(), kind, COUNTS.get(1));
                 for (int count : COUNTS) {
                     print.println(row(server.url(), kind, count));
                     print.flush();

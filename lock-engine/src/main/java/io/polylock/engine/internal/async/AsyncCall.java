@@ -33,7 +33,7 @@ public final class AsyncCall<T> {
 
     /** Returns the result. The acquisition must start after this method, so that the body runs on the thread that completes it. */
     public CompletableFuture<T> startAfter(CompletableFuture<Lease> acquisition) {
-        CompletableFuture<T> unusedResult = result.whenComplete((_, _) -> acquisition.cancel(true));
+        var _ = result.whenComplete((_, _) -> acquisition.cancel(true));
         CompletableFuture<Lease> _ = acquisition.whenComplete((lease, failure) -> {
             if (failure == null) {
                 run((LeaseHandle) lease);
@@ -56,8 +56,7 @@ public final class AsyncCall<T> {
         CompletionStage<T> stage = startBody(lease);
         cancelWithResult(stage);
         CompletionStage<T> _ = stage.whenComplete((value, failure) -> {
-            CompletableFuture<?> unusedEnd =
-                    lease.startRelease().thenRun(() -> end(lease, value, Optional.ofNullable(failure)));
+            var _ = lease.startRelease().thenRun(() -> end(lease, value, Optional.ofNullable(failure)));
         });
     }
 

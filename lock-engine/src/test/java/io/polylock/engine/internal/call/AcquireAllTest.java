@@ -142,7 +142,7 @@ class AcquireAllTest {
         List<CompletableFuture<?>> deposits = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             List<String> accounts = List.of("a", "z" + i % heldLocks);
-            var unusedTransfer = engineFixture.clock.fork(() -> acquireAll(accounts, wait));
+            var _ = engineFixture.clock.fork(() -> acquireAll(accounts, wait));
             engineFixture.clock.advance(Duration.ofMillis(50));
             deposits.add(engineFixture.manager.lock("a").callAsync(wait, CompletableFuture::completedFuture));
             engineFixture.clock.advance(Duration.ofMillis(50));
@@ -160,8 +160,8 @@ class AcquireAllTest {
         List<CompletableFuture<?>> toFreeAccount = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             List<String> blocked = List.of("a", "z" + i);
-            var unusedHolder = acquireByOtherClient(blocked.get(1), HOUR);
-            var unusedTransfer = engineFixture.clock.fork(() -> acquireAll(blocked, wait));
+            var _ = acquireByOtherClient(blocked.get(1), HOUR);
+            var _ = engineFixture.clock.fork(() -> acquireAll(blocked, wait));
             engineFixture.clock.advance(Duration.ofMillis(50));
             toFreeAccount.add(engineFixture.clock.fork(() -> {
                 try (Leases leases = acquireAll(List.of("a", "b"), wait)) {

@@ -210,7 +210,7 @@ class TimeoutCauseTest {
             plain.acquireByOtherClient(MINUTE);
             loseAGrantAndItsUndo(plain, plain.lock);
             plain.clock.advance(Duration.ofMillis(10));
-            var unusedFirst = plain.lock.acquireAsync(MINUTE);
+            var _ = plain.lock.acquireAsync(MINUTE);
             plain.clock.advance(Duration.ofMillis(10));
             plain.backend.onRelease(Supplier::get);
             CompletableFuture<Lease> waiting = plain.lock.acquireAsync(WAIT.multipliedBy(2));

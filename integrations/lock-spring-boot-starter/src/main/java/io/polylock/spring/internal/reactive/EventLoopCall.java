@@ -39,8 +39,7 @@ public final class EventLoopCall {
         CompletableFuture<?> result = onWorker.thenCompose(started -> acquisition)
                 .thenCompose(locks -> runIfAcquired(locks, wait))
                 .copy();
-        var unusedStart =
-                acquisition.whenCompleteAsync((locks, failure) -> onWorker.complete(null), new ReactorWorker(call));
+        var _ = acquisition.whenCompleteAsync((locks, failure) -> onWorker.complete(null), new ReactorWorker(call));
         var _ = result.whenComplete((value, failure) -> acquisition.complete(Optional.empty()));
         return result;
     }
