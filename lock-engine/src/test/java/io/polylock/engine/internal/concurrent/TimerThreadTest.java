@@ -95,7 +95,7 @@ class TimerThreadTest {
 
     private void awaitSleep() {
         do {
-            Thread.yield();
+            Thread.onSpinWait();
         } while (thread.getState() != Thread.State.TIMED_WAITING);
     }
 }
