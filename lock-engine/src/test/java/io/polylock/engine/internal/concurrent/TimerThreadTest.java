@@ -95,6 +95,7 @@ class TimerThreadTest {
 
     private void awaitSleep() {
         do {
+            assertThat(Thread.interrupted()).as("the timeout has ended the test").isFalse();
             Thread.onSpinWait();
         } while (thread.getState() != Thread.State.TIMED_WAITING);
     }
