@@ -17,6 +17,8 @@ import java.util.function.Supplier;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import org.aspectj.lang.ProceedingJoinPoint;
+import org.aspectj.lang.annotation.Around;
 import org.aspectj.lang.annotation.Aspect;
 import org.aspectj.lang.annotation.Before;
 import org.junit.jupiter.api.AfterEach;
@@ -47,7 +49,9 @@ class ProxiedManagerTest {
         /** The bean is the manager itself, and only the injected reference is a proxy. */
         LAZY_INJECTION,
         ASPECT_WITH_JDK_PROXY,
-        ASPECT_WITH_CLASS_PROXY
+        ASPECT_WITH_CLASS_PROXY,
+        /** Like an aspect for tracing, which also proxies the objects that the manager returns. */
+        ASPECT_THAT_WRAPS_RESULTS
     }
 
     @ImportAutoConfiguration({AopAutoConfiguration.class, PolylockAutoConfiguration.class})
@@ -66,6 +70,23 @@ class ProxiedManagerTest {
 
         AdvisedUser(LockManager manager) {
             super(manager);
+        }
+    }
+
+    @Import(Tracing.class)
+    static class TracedUser extends LazyUser {
+
+        TracedUser(LockManager manager) {
+            super(manager);
+        }
+    }
+
+    @Aspect
+    static class Tracing {
+
+        @Around("execution(* io.polylock.LockManager.threadLocks(..))")
+        public ThreadLocks wrap(ProceedingJoinPoint call) throws Throwable {
+            return ProxyFactory.getProxy(ThreadLocks.class, new SingletonTargetSource(call.proceed()));
         }
     }
 
@@ -105,6 +126,8 @@ class ProxiedManagerTest {
             case LAZY_INJECTION -> Application.start(LazyUser.class, url);
             case ASPECT_WITH_JDK_PROXY ->
                 Application.start(AdvisedUser.class, url, "spring.aop.proxy-target-class=false");
+            case ASPECT_THAT_WRAPS_RESULTS ->
+                Application.start(TracedUser.class, url, "spring.aop.proxy-target-class=false");
             case ASPECT_WITH_CLASS_PROXY -> Application.start(AdvisedUser.class, url);
         };
         this.proxy = context.getBean(LazyUser.class).manager;

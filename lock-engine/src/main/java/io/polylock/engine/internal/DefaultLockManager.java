@@ -7,6 +7,7 @@ import io.polylock.LockHolder;
 import io.polylock.LockManager;
 import io.polylock.ThreadLocks;
 import io.polylock.engine.internal.common.LockOptions;
+import io.polylock.engine.internal.integration.ThreadHolds;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.LockName;
 import java.time.Duration;
@@ -55,6 +56,9 @@ public class DefaultLockManager implements LockManager {
 
     @Override
     public ThreadLocks threadLocks(UnaryOperator<DistributedLock> options) {
+        if (options instanceof ThreadHolds.ManagerProbe probe) {
+            probe.reached(this);
+        }
         return new DefaultThreadLocks(this, options);
     }
 

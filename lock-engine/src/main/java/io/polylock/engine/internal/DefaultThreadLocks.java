@@ -3,7 +3,6 @@ package io.polylock.engine.internal;
 
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
-import io.polylock.LockManager;
 import io.polylock.LockMode;
 import io.polylock.LockTimeoutException;
 import io.polylock.ThreadLocks;
@@ -22,7 +21,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Reentrant locks, which count the entries of each thread in the {@link HoldTable} of their manager. Thread-safe. */
-public final class DefaultThreadLocks implements ThreadLocks, ThreadHolds.OfManager {
+public final class DefaultThreadLocks implements ThreadLocks {
 
     /** {@code lock()} waits without a limit, but a call of the manager needs one. */
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(Long.MAX_VALUE);
@@ -58,11 +57,6 @@ public final class DefaultThreadLocks implements ThreadLocks, ThreadHolds.OfMana
     @Override
     public boolean isHeldByCurrentThread(String name) {
         return holds.find(name).filter(ReentrantHold::checkHeld).isPresent();
-    }
-
-    @Override
-    public LockManager manager() {
-        return manager;
     }
 
     private record BothModes(Lock readLock, Lock writeLock) implements ReadWriteLock {}
@@ -181,7 +175,11 @@ public final class DefaultThreadLocks implements ThreadLocks, ThreadHolds.OfMana
         /** A lost lease gets no hold that the thread would have to end. */
         private ReentrantHold share(ThreadHolds.Offer offer) {
             requireUsable(offer.lease(), offer.permits());
-            LeaseHandle lease = (LeaseHandle) offer.lease();
+            if (!(offer.lease() instanceof LeaseHandle lease)) {
+                throw new IllegalStateException(
+                        "this thread holds " + lock
+                                + " through a proxy that has replaced the lease, so it cannot be shared; let the proxy return the manager's leases");
+            }
             return lease.isHeld()
                     ? holds.add(
                             new ReentrantHold(

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.engine.internal.integration;
 
+import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockManager;
-import io.polylock.ThreadLocks;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The leases that a thread holds in one of the two reentrant ways. The other way shares them, so that no thread waits for itself.
@@ -31,16 +32,35 @@ public final class ThreadHolds {
     @SuppressWarnings("ThreadLocalUsage") // both instances are static
     private final ThreadLocal<Map<List<Object>, Offer>> offers = new ThreadLocal<>();
 
-    /** The {@link ThreadLocks} of the engine, which name their manager even if they were requested from a proxy of it. */
-    public interface OfManager {
-        LockManager manager();
+    /**
+     * An argument for {@link LockManager#threadLocks}, in which the manager that gets it notes itself. A proxy may replace the results
+     * of a manager, but passes its arguments on.
+     */
+    public static final class ManagerProbe implements UnaryOperator<DistributedLock> {
+
+        private LockManager lastReached;
+
+        private ManagerProbe(LockManager first) {
+            this.lastReached = first;
+        }
+
+        public void reached(LockManager manager) {
+            lastReached = manager;
+        }
+
+        @Override
+        public DistributedLock apply(DistributedLock lock) {
+            return lock;
+        }
     }
 
     private ThreadHolds() {}
 
     /** Returns the manager to which a proxy passes its calls now, or else the manager itself. */
     public static LockManager behindProxy(LockManager manager) {
-        return ThreadLocks.of(manager) instanceof OfManager locks ? locks.manager() : manager;
+        ManagerProbe probe = new ManagerProbe(manager);
+        manager.threadLocks(probe);
+        return probe.lastReached;
     }
 
     /** Returns the step that withdraws the offer. */

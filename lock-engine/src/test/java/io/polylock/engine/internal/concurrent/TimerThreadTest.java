@@ -95,7 +95,9 @@ class TimerThreadTest {
 
     private void awaitSleep() {
         do {
-            assertThat(Thread.interrupted()).as("the timeout has ended the test").isFalse();
+            assertThat(Thread.interrupted())
+                    .as("the timeout has ended the test")
+                    .isFalse();
             Thread.onSpinWait();
         } while (thread.getState() != Thread.State.TIMED_WAITING);
     }
