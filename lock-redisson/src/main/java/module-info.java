@@ -11,6 +11,7 @@ module io.polylock.redisson {
     requires io.netty.resolver.dns; // this and the next ones are Redisson's, which has no module descriptor
     requires io.netty.codec;
     requires io.reactivex.rxjava3;
+    requires org.slf4j;
     requires org.yaml.snakeyaml;
     requires io.netty.transport;
     requires static com.google.errorprone.annotations;

@@ -57,15 +57,14 @@ class ModulePathIT {
     @TempDir
     private Path directory;
 
+    /** Each backend starts alone, because one could load a module that another one fails to require. */
     @Test
     void redisAndPostgresqlWorkOnTheModulePath() throws Exception {
         try (RedisServer redis = RedisServer.start();
                 PostgresServer postgres = PostgresServer.start()) {
-            assertGrants(
-                    "io.polylock.redis,io.polylock.redisson,io.polylock.redlock,io.polylock.jdbc",
-                    redis.url(),
-                    redis.url().replace("redis:", "redisson:"),
-                    postgres.url() + "&polylock.createTable=true");
+            assertGrants("redis", redis.url(), "memory:modules");
+            assertGrants("redisson", redis.url().replace("redis:", "redisson:"));
+            assertGrants("jdbc", postgres.url() + "&polylock.createTable=true");
         }
     }
 
@@ -73,20 +72,24 @@ class ModulePathIT {
     @Tag("mongodb")
     void mongoDbWorksOnTheModulePath() throws Exception {
         try (MongoServer mongo = MongoServer.start()) {
-            assertGrants("io.polylock.mongodb", mongo.url());
+            assertGrants("mongodb", mongo.url());
         }
     }
 
-    private void assertGrants(String modules, String... urls) throws Exception {
+    private void assertGrants(String backend, String... urls) throws Exception {
+        String others = Stream.of("redis-simple", "redisson", "jdbc", "mongodb")
+                .filter(module -> !module.replace("-simple", "").equals(backend))
+                .collect(Collectors.joining("|", ".*/lock-(", ")-[^/]*\\.jar"));
         String modulePath = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !TOOLS.matcher(entry).matches())
                 .filter(entry -> !INTEGRATIONS.matcher(entry).matches())
+                .filter(entry -> !entry.matches(others))
                 .collect(Collectors.joining(File.pathSeparator));
         Path source = Files.writeString(directory.resolve("Application.java"), APPLICATION);
         Path output = directory.resolve("output");
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        List<String> command =
-                new ArrayList<>(List.of(java, "-p", modulePath, "--add-modules", modules, source.toString()));
+        List<String> command = new ArrayList<>(
+                List.of(java, "-p", modulePath, "--add-modules", "io.polylock." + backend, source.toString()));
         command.addAll(List.of(urls));
         Process application = new ProcessBuilder(command)
                 .redirectErrorStream(true)

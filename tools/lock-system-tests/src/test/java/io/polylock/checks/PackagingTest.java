@@ -12,26 +12,39 @@ import java.util.Enumeration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** A tool that merges jars may drop their service files. */
-class MergedJarTest {
+/** lock-api finds the engine however an application has packaged the two. */
+class PackagingTest {
+
+    private static final URL API = jarOf(LockManager.class);
+    private static final URL ENGINE = jarOf(MemoryStore.class);
 
     @Test
-    void theApiFindsTheEngineAndABackendWithoutServiceFiles() throws Exception {
-        URL[] jars = {jarOf(LockManager.class), jarOf(MemoryStore.class)};
-        ClassLoader before = Thread.currentThread().getContextClassLoader();
-        try (URLClassLoader merged = new URLClassLoader(jars, ClassLoader.getPlatformClassLoader()) {
+    void aMergedJarNeedsNoServiceFiles() throws Exception {
+        try (URLClassLoader merged = new URLClassLoader(new URL[] {API, ENGINE}, ClassLoader.getPlatformClassLoader()) {
             @Override
             public Enumeration<URL> findResources(String name) {
                 return Collections.emptyEnumeration();
             }
         }) {
-            Thread.currentThread().setContextClassLoader(merged);
-            Class<?> api = merged.loadClass(LockManager.class.getName());
-            try (var manager =
-                    (AutoCloseable) api.getMethod("open", String.class).invoke(null, "memory:merged")) {
-                assertThat(api.getMethod("holder", String.class).invoke(manager, "orders/42"))
-                        .isEqualTo(Optional.empty());
-            }
+            assertOpensAManager(merged);
+        }
+    }
+
+    @Test
+    void aPlugInBringsTheEngineToAHostThatHasOnlyTheApi() throws Exception {
+        try (URLClassLoader host = new URLClassLoader(new URL[] {API}, ClassLoader.getPlatformClassLoader());
+                URLClassLoader plugIn = new URLClassLoader(new URL[] {ENGINE}, host)) {
+            assertOpensAManager(plugIn);
+        }
+    }
+
+    private static void assertOpensAManager(ClassLoader loader) throws Exception {
+        ClassLoader before = Thread.currentThread().getContextClassLoader();
+        Thread.currentThread().setContextClassLoader(loader);
+        Class<?> api = loader.loadClass(LockManager.class.getName());
+        try (var manager = (AutoCloseable) api.getMethod("open", String.class).invoke(null, "memory:packaged")) {
+            assertThat(api.getMethod("holder", String.class).invoke(manager, "orders/42"))
+                    .isEqualTo(Optional.empty());
         } finally {
             Thread.currentThread().setContextClassLoader(before);
         }
