@@ -111,7 +111,7 @@ public final class JdbcLockBackend implements LockBackend {
      */
     public static JdbcLockBackend of(DataSource dataSource, JdbcOptions options) {
         ModuleVersions.requireEqual(JdbcLockBackend.class);
-        LibraryVersions.require();
+        LibraryVersions.require(Optional.empty());
         Objects.requireNonNull(dataSource, "dataSource");
         LockTable table =
                 LockTable.of(Objects.requireNonNull(options, "options").table());

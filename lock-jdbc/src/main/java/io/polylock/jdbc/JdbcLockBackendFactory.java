@@ -41,11 +41,11 @@ public final class JdbcLockBackendFactory implements LockBackendFactory {
 
     @Override
     public LockBackend open(BackendUrl url) {
-        LibraryVersions.require();
         Product product = Product.ofUrl("jdbc:" + url.rest())
                 .orElseThrow(
                         () -> new IllegalArgumentException(
                                 "a jdbc URL must begin with jdbc:postgresql:, jdbc:mysql: or jdbc:mariadb:; another database needs a backend of its own"));
+        LibraryVersions.require(Optional.of(product));
         DatabaseUrl parsed = product.parse(url);
         TableSettings urlSettings = parsed.common().settings();
         boolean createsTable = parsed.common().createsTable();

@@ -2,7 +2,9 @@
 package io.polylock.jdbc;
 
 import com.zaxxer.hikari.HikariConfig;
+import io.polylock.jdbc.internal.Product;
 import io.polylock.jdbc.internal.driver.DriverClasses;
+import java.util.Optional;
 import org.postgresql.Driver;
 
 /** Refuses unsupported libraries at the start, because they may otherwise fail with a linkage error at a later request. */
@@ -10,10 +12,12 @@ final class LibraryVersions {
 
     private LibraryVersions() {}
 
-    static void require() {
+    /** @param product empty if only the first connection will show the database */
+    static void require(Optional<Product> product) {
         requireHikari();
         // An application on MySQL may leave this driver out.
-        if (DriverClasses.find("org.postgresql.Driver").isPresent()) {
+        if (product.orElse(Product.POSTGRESQL) == Product.POSTGRESQL
+                && DriverClasses.find("org.postgresql.Driver").isPresent()) {
             requirePostgresDriver();
         }
     }

@@ -7,6 +7,7 @@ import io.polylock.servers.testing.ReplacedLibrary;
 import io.polylock.spi.BackendUrl;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -20,6 +21,23 @@ class LibraryVersionsTest {
             assertThat(ReplacedLibrary.failureWith(Path.of("target", "unsupported", jar), start))
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageStartingWith("lock-jdbc needs " + lowest + " or later");
+        }
+    }
+
+    @Test
+    void aUrlOfMySqlIgnoresTheDriverOfPostgresql() throws Exception {
+        assertThat(ReplacedLibrary.failureWith(
+                        Path.of("target", "unsupported", "postgresql.jar"), ByWrongMySqlUrl.class))
+                .hasMessageNotContaining("PostgreSQL");
+    }
+
+    /** Fails with or without MySQL's driver, but only after the check of the libraries. */
+    public static final class ByWrongMySqlUrl implements Runnable {
+        @Override
+        public void run() {
+            new JdbcLockBackendFactory()
+                    .open(BackendUrl.parse("jdbc:mysql://localhost/shop?polylock.pool=0"))
+                    .close();
         }
     }
 
