@@ -101,6 +101,9 @@ class InstallationIT {
             assertThat(polylock.script("export POLYLOCK_JAVA_OPTIONS=-XX:AOTMode=on; " + both)
                             .result())
                     .isEqualTo(success);
+            assertThat(polylock.script("export POLYLOCK_JAVA_OPTIONS=-Xshare:off; " + both)
+                            .result())
+                    .isEqualTo(success);
             assertThat(polylock.script("touch -t 202001010000 polylock.jar; " + both)
                             .result())
                     .isEqualTo(success);
@@ -110,17 +113,18 @@ class InstallationIT {
     }
 
     @Test
-    void aFailedPreparationPrintsOnlyItsReasonAndLeavesNoCache() {
+    void aFailedPreparationPrintsOnlyItsReasonAndKeepsTheFormerCache() {
         try (InstalledCommand polylock = new InstalledCommand(directory, "")) {
-            Result result = polylock.script(
-                            "cp \"$polylock\" \"$polylock.jar\" . && POLYLOCK_JAVA_OPTIONS=-Dpassword=hush ./polylock --prepare")
+            Result result = polylock.script("cp \"$polylock\" \"$polylock.jar\" . && echo former >polylock.aot"
+                            + " && POLYLOCK_JAVA_OPTIONS=-Dpassword=hush ./polylock --prepare")
                     .result();
 
             assertThat(result.code()).isEqualTo(125);
             assertThat(result.out() + result.err())
                     .startsWith("polylock: no store")
                     .hasLineCount(1);
-            assertThat(directory.resolve("polylock.aot")).doesNotExist();
+            assertThat(directory.resolve("polylock.aot")).hasContent("former");
+            assertThat(directory).isDirectoryNotContaining("glob:**.aot?*");
         }
     }
 
