@@ -30,6 +30,7 @@ final class Failures {
     private static final int USER_WRITES_BLOCKED = 371;
     private static final int ATLAS_ERROR = 8000;
     private static final int DUPLICATE_KEY = 11000;
+    private static final int SHARD_KEY_UPDATE_WITHOUT_FULL_KEY = 31025;
     private static final int NO_CHANGE_STREAMS = 40573;
     private static final int UNKNOWN_FIELD_OF_FIND_AND_MODIFY = 51177;
     private static final int BAD_VALUE = 2;
@@ -63,6 +64,7 @@ final class Failures {
                             + " database of the user and often admin");
         }
         if (code == SHARD_KEY_NOT_FOUND
+                || code == SHARD_KEY_UPDATE_WITHOUT_FULL_KEY
                 || (code == ILLEGAL_OPERATION
                         && String.valueOf(failure.getMessage()).contains("shard key"))) {
             return refused(serverName + " has a shard key that a grant changes; shard it by _id or not at all");
