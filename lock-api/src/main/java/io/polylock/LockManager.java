@@ -33,6 +33,7 @@ public interface LockManager extends AutoCloseable {
      * @param url a URL such as {@code redis://localhost:6379}
      * @throws IllegalArgumentException if no backend or more than one opens URLs with this scheme, or if the URL is
      *     invalid; the message contains no password
+     * @throws IllegalStateException if lock-engine is missing; no backend has been opened then
      */
     static LockManager open(String url) {
         return open(url, ManagerOptions.DEFAULTS);
@@ -45,6 +46,7 @@ public interface LockManager extends AutoCloseable {
      * @param options the options of the manager
      * @throws IllegalArgumentException if no backend or more than one opens URLs with this scheme, or if the URL is
      *     invalid; the message contains no password
+     * @throws IllegalStateException if lock-engine is missing; no backend has been opened then
      */
     static LockManager open(String url, ManagerOptions options) {
         Objects.requireNonNull(options, "options");

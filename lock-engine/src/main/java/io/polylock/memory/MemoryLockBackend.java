@@ -236,7 +236,7 @@ public final class MemoryLockBackend implements LockBackend {
             return overNetwork(() -> subscribe(name, listener));
         }
 
-        /** If the confirmation would be lost, nobody could close the subscription. So none is created. */
+        /** Creates no subscription if its confirmation would be lost, because the manager could not close it. */
         private Subscription subscribe(LockName name, SignalListener listener) {
             if (store.network() == MemoryStore.Network.LOSES_REPLIES) {
                 throw noAnswer();

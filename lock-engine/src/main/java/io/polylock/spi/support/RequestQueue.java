@@ -385,7 +385,7 @@ public final class RequestQueue<C, R> {
     }
 
     /**
-     * A sender could not start, or has died. If it was the last one, nobody would send the waiting requests, so they fail. That
+     * A sender could not start, or has died. If it was the last one, no thread sends the waiting requests, so they fail. That
      * happens outside the monitor, because their futures run code of the manager.
      */
     private void senderFailed(Throwable cause) {

@@ -13,6 +13,7 @@ import io.polylock.engine.internal.integration.ThreadHolds;
 import io.polylock.memory.MemoryStore.Network;
 import io.polylock.spi.Ownership;
 import java.lang.ref.WeakReference;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -256,6 +257,25 @@ class ThreadLocksTest {
         engineFixture.clock.advance(EngineFixture.TTL);
 
         assertThat(isTaken()).isFalse();
+    }
+
+    @Test
+    void aLeaseThatAProxyHasReplacedIsNotShared() {
+        Lease lease = engineFixture.acquire();
+        Lease replaced = (Lease) Proxy.newProxyInstance(
+                Lease.class.getClassLoader(),
+                new Class<?>[] {Lease.class},
+                (_, method, arguments) -> method.invoke(lease, arguments));
+        Runnable endOfMethod = ThreadHolds.OF_ANNOTATIONS.add(
+                engineFixture.manager, new ThreadHolds.Offer(replaced, 1, () -> () -> {}));
+        try {
+            assertThatThrownBy(lock::tryLock)
+                    .isInstanceOf(IllegalStateException.class)
+                    .hasMessageEndingWith("let the proxy return the manager's leases");
+            assertThat(lease.isHeld()).isTrue();
+        } finally {
+            endOfMethod.run();
+        }
     }
 
     @Test

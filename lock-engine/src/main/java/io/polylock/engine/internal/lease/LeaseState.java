@@ -354,7 +354,7 @@ public final class LeaseState {
         return lose(causeIfNotFound(found));
     }
 
-    /** The store does not have the lease. If the lock is free although the lease is still valid, somebody has revoked it. */
+    /** The store does not have the lease. If the lock is free although the lease is still valid, it counts as revoked. */
     private synchronized LossCause causeIfNotFound(Ownership found) {
         if (found == Ownership.OTHER_OWNER) {
             return LossCause.TAKEN;
