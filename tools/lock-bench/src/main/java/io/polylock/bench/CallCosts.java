@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.bench;
 
+import static io.polylock.bench.JvmUsage.processorMicros;
+import static io.polylock.bench.JvmUsage.usedHeap;
+
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.LockMode;
 import io.polylock.servers.RedisServer;
 import java.io.PrintWriter;
-import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -101,14 +103,5 @@ final class CallCosts {
         microsBefore = processorMicros();
         leases.forEach(Lease::close);
         return new Cost((micros + processorMicros() - microsBefore) / count, bytes / count);
-    }
-
-    private static long usedHeap() {
-        ManagementFactory.getMemoryMXBean().gc();
-        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
-    }
-
-    private static long processorMicros() {
-        return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos() / 1_000;
     }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Sends tasks to a {@link Client} in another JVM, and receives the results. Not thread-safe. */
 final class ClientProcess implements AutoCloseable {
 
-    private static final int LONGEST_TASK_SECONDS = 90;
+    private static final Duration LONGEST_TASK = Duration.ofSeconds(90);
 
     private final ChildJvm jvm;
     private final ObjectOutputStream tasks;
@@ -32,10 +32,15 @@ final class ClientProcess implements AutoCloseable {
     }
 
     /** Runs a task. Kills the client if the task hangs, because some libraries wait without a limit. */
-    @SuppressWarnings("unchecked") // a client returns a failure or the result of its task
     Map<Metric, Double> run(Task task) {
+        return run(task, LONGEST_TASK);
+    }
+
+    /** Runs a task, and kills the client if it has no result after this time. */
+    @SuppressWarnings("unchecked") // a client returns a failure or the result of its task
+    Map<Metric, Double> run(Task task, Duration longest) {
         Future<?> watchdog = CompletableFuture.runAsync(
-                jvm::kill, CompletableFuture.delayedExecutor(LONGEST_TASK_SECONDS, TimeUnit.SECONDS));
+                jvm::kill, CompletableFuture.delayedExecutor(longest.toSeconds(), TimeUnit.SECONDS));
         try {
             tasks.writeObject(task);
             tasks.flush();
@@ -49,10 +54,16 @@ final class ClientProcess implements AutoCloseable {
             return (Map<Metric, Double>) result;
         } catch (IOException | ClassNotFoundException e) {
             throw new IllegalStateException(
-                    "the client has ended, or was killed after " + LONGEST_TASK_SECONDS + " s without a result", e);
+                    "the client has ended, or was killed after " + longest.toSeconds() + " s without a result", e);
         } finally {
             watchdog.cancel(false);
         }
+    }
+
+    /** Ends the client without waiting for its calls and leases. */
+    void kill() {
+        jvm.kill();
+        close();
     }
 
     /** Ends the input of the client, at which the client exits. Kills it if it does not. */

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -45,7 +46,7 @@ final class Main implements Callable<Integer> {
             paramLabel = "NAME",
             description =
                     "The stores to measure: ${COMPLETION-CANDIDATES}; by default all but mysql and mongodb, which need an installed server.")
-    private List<StoreType> stores = List.of(StoreType.REDIS, StoreType.POSTGRESQL, StoreType.QUORUM);
+    private List<StoreType> stores = List.of();
 
     @Option(
             names = "--workloads",
@@ -102,6 +103,13 @@ final class Main implements Callable<Integer> {
                     "Instead of the workloads, measure the time and the memory for each of many calls and leases on Redis.")
     private boolean calls;
 
+    @Option(
+            names = "--virtual-threads",
+            description =
+                    "Instead of the workloads, measure the time and the memory of up to 100,000 virtual threads that"
+                            + " call at once, by default on redis and postgresql. It follows --stores, --url and --quick.")
+    private boolean virtualThreads;
+
     /**
      * Runs the command and exits.
      *
@@ -125,6 +133,10 @@ final class Main implements Callable<Integer> {
             CallCosts.measure(print);
             return 0;
         }
+        if (virtualThreads) {
+            CrowdRun run = quick ? CrowdRun.QUICK : CrowdRun.FULL;
+            return run.measure(storesOr(StoreType.REDIS, StoreType.POSTGRESQL), urls, print) ? 0 : 1;
+        }
         Plan plan = plan();
         List<Workload> chosen = workloads.stream()
                 .flatMap(set -> set.workloads().stream())
@@ -135,7 +147,7 @@ final class Main implements Callable<Integer> {
                 prefixes.stream().flatMap(prefix -> candidates(prefix).stream()).toList();
         Results results = earlierResults();
         boolean failed = false;
-        for (StoreType store : new TreeSet<>(stores)) {
+        for (StoreType store : storesOr(StoreType.REDIS, StoreType.POSTGRESQL, StoreType.QUORUM)) {
             Results measured = new BenchmarkRun(plan, chosen, Optional.ofNullable(urls.get(store)), print)
                     .run(Candidate.on(store).stream().filter(selected::contains).toList());
             failed |= measured.anyFailed();
@@ -152,6 +164,10 @@ final class Main implements Callable<Integer> {
         }
         print.flush();
         return failed ? 1 : 0;
+    }
+
+    private Set<StoreType> storesOr(StoreType... defaults) {
+        return new TreeSet<>(stores.isEmpty() ? List.of(defaults) : stores);
     }
 
     private List<Candidate> candidates(String prefix) {

@@ -33,6 +33,13 @@ enum Metric {
     FIRST_COMMAND("first command of the bare client, ms", 0),
     FIRST_DIFFERENCE("difference, ms", 0),
     FIRST_RATIO("ratio", 2),
+    GRANTED("granted", 0),
+    TIMED_OUT("timed out", 0),
+    UNFINISHED("unfinished", 0),
+    WALL_TIME("wall time, s", 2),
+    PROCESSOR_TIME("processor time of a call, µs", 0),
+    UNRELATED_LOCK("unrelated lock, longest ms", 0),
+    HEAP("heap of a waiting thread, bytes", 0),
     COMPILATION("time of the JIT compiler, ms", 0);
 
     private final String title;

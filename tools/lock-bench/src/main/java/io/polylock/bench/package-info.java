@@ -7,6 +7,7 @@
  *   <li>Servers: {@code StoreType}, the implementations of {@code RunningStore}, and {@code DelayProxy}.
  *   <li>Measurements: {@code Workload}, {@code Loads}, {@code FirstCall} and {@code ServerCosts}.
  *   <li>Execution: {@code BenchmarkRun} gives each candidate a {@code Setup}, whose {@code Client} runs in its own JVM.
+ *   <li>Rushes of virtual threads: {@code CrowdRun} measures each {@code CrowdLoad} as a {@code Crowd} and a {@code WaitingCrowd}.
  *   <li>Output: {@code Results}, {@code Report} with its {@code ResultTable}s, and {@code ChartWriter}.
  * </ul>
  */
