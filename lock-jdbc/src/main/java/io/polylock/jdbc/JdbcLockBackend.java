@@ -103,7 +103,8 @@ public final class JdbcLockBackend implements LockBackend {
 
     /**
      * Uses a data source of the application. Does not connect. For a HikariCP pool with a list of hosts, the backend opens as many
-     * connections of its own with the same login, because only these show which host is the primary. See {@link #withSharedPool()}.
+     * connections of its own with the same login, because only these show which host is the primary. With one host, it opens up to
+     * two for renewals while the application occupies the pool. See {@link #withSharedPool()}.
      *
      * @param dataSource usually a pool; stays open when the backend is closed. On PostgreSQL, a pool other than HikariCP needs at
      *     least two connections
@@ -143,9 +144,9 @@ public final class JdbcLockBackend implements LockBackend {
     }
 
     /**
-     * Returns the same backend, which borrows from the data source even if that is a HikariCP pool with a list of hosts. It then needs no
-     * pool of its own, but cannot see a second writable host. Call this before the first request, and use and close the returned backend
-     * instead of this one.
+     * Returns the same backend, which runs all statements on the data source, even if that is a HikariCP pool. It then needs no pool of
+     * its own, but cannot see a second writable host, and renews no lease while the application holds all connections. Call this before
+     * the first request, and use and close the returned backend instead of this one.
      */
     public JdbcLockBackend withSharedPool() {
         return new JdbcLockBackend(settings, target.forAnotherBackend().shared());

@@ -40,7 +40,7 @@ public final class BackendClients implements JdbcBackendUnderTest {
             pool.close();
             throw new IllegalStateException(e);
         }
-        return new Exhausted(pool, JdbcLockBackend.of(pool), taken);
+        return new Exhausted(pool, JdbcLockBackend.of(pool).withSharedPool(), taken);
     }
 
     private static LockBackend open(BackendUrl url) {

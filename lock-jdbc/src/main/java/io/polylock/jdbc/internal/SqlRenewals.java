@@ -54,7 +54,7 @@ public final class SqlRenewals implements BatchRenewal {
         Deadline deadline = Deadline.in(request.answerWithin());
         Supplier<Ownership> renewal = () -> request.isRead()
                 ? ofReaders.run(request, deadline)
-                : executor.run(deadline, connection -> renewOn(connection, request));
+                : executor.runRenewal(deadline, connection -> renewOn(connection, request));
         return watching(List.of(request), deadline, renewal);
     }
 

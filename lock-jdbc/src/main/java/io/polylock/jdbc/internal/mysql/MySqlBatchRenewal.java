@@ -53,9 +53,12 @@ final class MySqlBatchRenewal implements BatchStatements {
 
     @Override
     public List<RenewResult> renewAll(List<LockRequest> requests, Deadline deadline) {
+        OperationExecutor chosen = executor.forRenewal(deadline);
         try {
-            int count = executor.run(deadline, connection -> renew(connection, requests, rowWaitEnd(deadline)));
-            return count == requests.size() ? Collections.nCopies(count, HELD) : probeAll(requests, deadline);
+            int count = chosen.run(deadline, connection -> renew(connection, requests, rowWaitEnd(chosen, deadline)));
+            return count == requests.size()
+                    ? Collections.nCopies(count, HELD)
+                    : results(executor.forRenewal(deadline), requests, request -> HELD, deadline);
         } catch (LockBackendException e) {
             if (e.outcome() == Outcome.REFUSED) {
                 throw e;
@@ -66,13 +69,13 @@ final class MySqlBatchRenewal implements BatchStatements {
 
     @Override
     public List<RenewResult> probeAll(List<LockRequest> requests, Deadline deadline) {
-        return results(requests, request -> HELD, deadline);
+        return results(executor, requests, request -> HELD, deadline);
     }
 
     /** The own pool's sessions end a wait by themselves. A cancel request would also fail a statement that only waits for a replica. */
-    private Deadline rowWaitEnd(Deadline deadline) {
+    private static Deadline rowWaitEnd(OperationExecutor chosen, Deadline deadline) {
         Deadline share = deadline.share(WAIT_PARTS, Duration.ZERO);
-        return executor.source().pool().isOwn() && share.remainingNanos() > MySqlSession.LOCK_WAIT.toNanos()
+        return chosen.source().pool().isOwn() && share.remainingNanos() > MySqlSession.LOCK_WAIT.toNanos()
                 ? deadline
                 : share;
     }
@@ -84,7 +87,7 @@ final class MySqlBatchRenewal implements BatchStatements {
     @Override
     public void beforeRepetition(List<LockRequest> requests, Deadline deadline) {
         List<String> names = names(requests);
-        boolean isLocked = executor.run(
+        boolean isLocked = executor.runRenewal(
                 deadline,
                 connection -> !table.unlocked(connection, names)
                         .containsAll(table.rows(connection, names, LockRow.Columns.OF_LEASE)
@@ -97,7 +100,7 @@ final class MySqlBatchRenewal implements BatchStatements {
     /** A lease whose row was left out gets the failure of the first attempt. */
     private List<RenewResult> renewUnlocked(List<LockRequest> requests, LockBackendException first, Deadline deadline) {
         try {
-            Set<String> attempted = executor.run(deadline, connection -> {
+            Set<String> attempted = executor.runRenewal(deadline, connection -> {
                 Set<String> unlocked = table.unlocked(connection, names(requests));
                 List<LockRequest> others = requests.stream()
                         .filter(request -> unlocked.contains(request.name().value()))
@@ -108,6 +111,7 @@ final class MySqlBatchRenewal implements BatchStatements {
                 return unlocked;
             });
             return results(
+                    executor.forRenewal(deadline),
                     requests,
                     request -> attempted.contains(request.name().value()) ? HELD : new RenewResult.Failed(first),
                     deadline);
@@ -137,11 +141,14 @@ final class MySqlBatchRenewal implements BatchStatements {
      * @param ifHeld the result for a request whose owner holds the lock
      */
     private List<RenewResult> results(
-            List<LockRequest> requests, Function<LockRequest, RenewResult> ifHeld, Deadline deadline) {
+            OperationExecutor chosen,
+            List<LockRequest> requests,
+            Function<LockRequest, RenewResult> ifHeld,
+            Deadline deadline) {
         Map<String, LockRow> rows;
         try {
             LockRow.Columns columns = LockRow.Columns.of(requests.getFirst());
-            rows = executor.run(deadline, connection -> table.rows(connection, names(requests), columns));
+            rows = chosen.run(deadline, connection -> table.rows(connection, names(requests), columns));
         } catch (LockBackendException e) {
             return BatchStatements.allFailed(requests, errors.unknown("did not tell which leases it has renewed", e));
         }

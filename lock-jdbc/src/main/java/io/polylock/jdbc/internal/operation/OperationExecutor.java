@@ -52,6 +52,7 @@ public final class OperationExecutor implements AutoCloseable {
 
     private final ConnectionChoice choice;
     private final ConnectionTemplate connections;
+    private final RenewalPool renewals;
     private final PoolState pool;
     private final DialectSource dialects;
     private final AcquireLimiter acquireLimiter;
@@ -64,6 +65,7 @@ public final class OperationExecutor implements AutoCloseable {
     public OperationExecutor(ConnectionSource source, DialectSource dialects) {
         this.choice = new ConnectionChoice(source, dialects);
         this.connections = new ConnectionTemplate(choice, source.threads(), dialects);
+        this.renewals = new RenewalPool(source, dialects);
         this.pool = source.pool();
         this.dialects = dialects;
         this.permits = new Semaphore(pool.concurrency(), true);
@@ -114,6 +116,21 @@ public final class OperationExecutor implements AutoCloseable {
      */
     public <T> T runRelease(Deadline deadline, Operation<T> operation) {
         return abandoned.stalled() > 0 ? runOnUnreservedConnection(deadline, operation) : run(deadline, operation);
+    }
+
+    /**
+     * Returns the executor for a renewal: that of the {@link RenewalPool} while the application occupies its pool, and otherwise this
+     * one. May wait for half of the time.
+     */
+    public OperationExecutor forRenewal(Deadline deadline) {
+        return pool.isOccupiedByOthers(pool.concurrency() - permits.availablePermits())
+                ? renewals.connect(deadline).orElse(this)
+                : this;
+    }
+
+    /** Runs an operation {@linkplain #forRenewal for a renewal}. */
+    public <T> T runRenewal(Deadline deadline, Operation<T> operation) {
+        return forRenewal(deadline).run(deadline, operation);
     }
 
     /** Runs an operation that begins or ends a subscription. These use at most a quarter of the connections. */
@@ -190,6 +207,7 @@ public final class OperationExecutor implements AutoCloseable {
         background.finish();
         threads.close();
         choice.close();
+        renewals.close();
     }
 
     private void acquire(PermitRequest request) {

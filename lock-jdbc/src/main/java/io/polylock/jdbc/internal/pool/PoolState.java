@@ -111,6 +111,29 @@ public final class PoolState {
         return hikari.filter(HikariDataSource::isClosed).isPresent();
     }
 
+    /** Whether the pool is known to have an open connection, idle or in use. */
+    public boolean hasConnection() {
+        return hikariState().filter(state -> state.getTotalConnections() > 0).isPresent();
+    }
+
+    /**
+     * Whether an application's pool has no connection to spare, and not only because of the backend. An idle connection is not enough
+     * while threads wait, because HikariCP lets the thread that returns it wait until one of them takes it. Takes no lock.
+     *
+     * @param operations those of the backend that have a connection or wait for one
+     */
+    public boolean isOccupiedByOthers(int operations) {
+        return !isOwn()
+                && !isClosed()
+                && hikariState()
+                        .filter(state -> {
+                            int active = state.getActiveConnections();
+                            int waiting = state.getThreadsAwaitingConnection();
+                            return (waiting > 0 || active >= size()) && active + waiting > operations;
+                        })
+                        .isPresent();
+    }
+
     /** Lets the pool of this backend replace all its connections. Does nothing for other pools. */
     public void replaceConnections() {
         if (isOwn()) {

@@ -52,7 +52,7 @@ final class PostgresBatchRenewal implements BatchStatements {
         // The renewed leases get their results only after the probe, and may expire meanwhile. So the probe gets half
         // of the time.
         Iterator<RenewResult> reasons =
-                probeAll(notRenewed, deadline.share(2, Duration.ZERO)).iterator();
+                reasons(notRenewed, deadline.share(2, Duration.ZERO)).iterator();
         List<RenewResult> results = new ArrayList<>(requests.size());
         for (LockRequest request : requests) {
             boolean isRenewed = renewed.contains(Parameters.key(request));
@@ -104,7 +104,7 @@ final class PostgresBatchRenewal implements BatchStatements {
     /** Renews nothing if the row of the group is still locked at the end of the wait. */
     private Set<String> renewGroup(List<LockRequest> group, Deadline endOfWait, Deadline deadline) {
         try {
-            return executor.run(
+            return executor.runRenewal(
                     deadline,
                     connection ->
                             execute(table.checked(connection, ReadSql.CHANGE).waitingUntil(endOfWait), group));
@@ -117,7 +117,7 @@ final class PostgresBatchRenewal implements BatchStatements {
     }
 
     private Set<String> runWithBriefWait(String sql, List<LockRequest> requests, Deadline deadline) {
-        return executor.run(
+        return executor.runRenewal(
                 deadline, connection -> execute(table.checked(connection, sql).waitingBriefly(), requests));
     }
 
@@ -126,14 +126,19 @@ final class PostgresBatchRenewal implements BatchStatements {
     }
 
     /** Finds out why leases were not renewed. */
+    private List<RenewResult> reasons(List<LockRequest> requests, Deadline deadline) {
+        return requests.isEmpty() ? List.of() : probe(executor.forRenewal(deadline), requests, deadline);
+    }
+
     @Override
     public List<RenewResult> probeAll(List<LockRequest> requests, Deadline deadline) {
-        if (requests.isEmpty()) {
-            return List.of();
-        }
+        return requests.isEmpty() ? List.of() : probe(executor, requests, deadline);
+    }
+
+    private List<RenewResult> probe(OperationExecutor chosen, List<LockRequest> requests, Deadline deadline) {
         try {
             String sql = areReaders(requests) ? ReadSql.FIND_OWNERS : LockSql.FIND_OWNERS;
-            return executor.run(
+            return chosen.run(
                     deadline,
                     connection -> table.statement(connection, sql).rows(Parameters.ofAll(requests), this::reason));
         } catch (LockBackendException e) {

@@ -39,7 +39,7 @@ public record Queues(OperationExecutor executor, DialectSource dialects, Request
 
     /** Statements for renewals, which wait for no other kind of request. */
     public <R> SingleRowStatements<R> renewalStatements(SingleStatement<R> statement) {
-        return new SingleRowStatements<>(this, executor.concurrency(), executor::run, statement);
+        return new SingleRowStatements<>(this, executor.concurrency(), executor::runRenewal, statement);
     }
 
     SqlErrors errors() {

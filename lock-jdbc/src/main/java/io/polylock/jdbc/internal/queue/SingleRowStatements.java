@@ -29,7 +29,7 @@ import java.util.function.Consumer;
  */
 public final class SingleRowStatements<R> {
 
-    /** {@link OperationExecutor#run} or {@link OperationExecutor#runOnUnreservedConnection}. */
+    /** A method of the {@link OperationExecutor}, such as {@link OperationExecutor#runRenewal}. */
     interface Runner {
         <T> T run(Deadline deadline, Operation<T> operation);
     }

@@ -3,6 +3,8 @@ package io.polylock.jdbc.internal.mysql;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.jdbc.BusyPool;
 import io.polylock.jdbc.PoolComparison;
 import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.servers.MySqlServer;
@@ -40,6 +42,13 @@ class MySqlPoolsIT {
             });
             pools.assertNoDifference();
         }
+    }
+
+    @Test
+    void renewalsAreAnsweredWhileTheApplicationHoldsAllConnections() throws SQLException {
+        HikariDataSource pool = DATABASE.pool("", "DO 1");
+
+        BusyPool.assertRenews(DATABASE.backend(pool), pool);
     }
 
     private static void run(Connection admin, String command) {
