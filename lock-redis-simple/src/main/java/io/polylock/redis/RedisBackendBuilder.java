@@ -8,9 +8,9 @@ import io.polylock.redis.internal.connection.JedisConnectionPool;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.execution.JedisScriptExecutor;
-import io.polylock.redis.internal.execution.PooledScriptExecutor;
 import io.polylock.redis.internal.execution.ReplicaAcknowledgement;
 import io.polylock.redis.internal.execution.ScriptExecutor;
+import io.polylock.redis.internal.execution.SharedClientExecutor;
 import io.polylock.redis.internal.feature.RedisAsyncQuorumMember;
 import io.polylock.redis.internal.feature.RedisAsyncRequests;
 import io.polylock.redis.internal.feature.RedisInspection;
@@ -89,8 +89,7 @@ record RedisBackendBuilder(
         }
         BackendThreads threads = newThreads();
         ReplicaAcknowledgement replicas = new ReplicaAcknowledgement(options.replicas(), options.replicasWithin());
-        ScriptExecutor executor = pool.<ScriptExecutor>map(each -> new PooledScriptExecutor(
-                        threads, new JedisConnectionPool(threads, each), each.getMaxTotal(), replicas))
+        ScriptExecutor executor = pool.<ScriptExecutor>map(each -> new SharedClientExecutor(threads, each, replicas))
                 .orElseGet(() -> new JedisScriptExecutor(threads, client));
         return new RedisBackendBuilder(
                 threads,

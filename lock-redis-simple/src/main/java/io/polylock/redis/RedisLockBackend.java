@@ -49,7 +49,8 @@ public final class RedisLockBackend implements LockBackend {
      * Keeps locks through a Jedis client of the application, with the prefix {@code lock:}.
      *
      * @param client stays open when the backend is closed. The backend borrows connections from the pool of a
-     *     {@link RedisClient}. It calls any other client on a worker thread, and then declares {@link ResendingClient}
+     *     {@link RedisClient}, and opens up to two more for renewals. It calls any other client on a worker thread, and then declares
+     *     {@link ResendingClient}
      */
     public static RedisLockBackend of(UnifiedJedis client) {
         return of(client, RedisOptions.DEFAULTS);

@@ -100,6 +100,7 @@ class RedisFaultsIT {
                 () -> backend.feature(Inspection.class).orElseThrow().list(Optional.empty(), 10, BOUND));
         for (Runnable operation : operations) {
             backend.renew(held);
+            backend.release(fresh(NAME)); // with a client, renewals have another connection
             server.pause();
             try {
                 assertThat(failureInTime(operation)).isEqualTo(Outcome.UNKNOWN);

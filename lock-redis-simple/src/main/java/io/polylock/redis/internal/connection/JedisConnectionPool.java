@@ -19,6 +19,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.apache.commons.pool2.PooledObject;
+import org.apache.commons.pool2.PooledObjectFactory;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.util.Pool;
@@ -40,12 +41,36 @@ public final class JedisConnectionPool implements ConnectionPool {
     /** The number of requests that are borrowing a connection at the moment. */
     private final AtomicInteger borrowers = new AtomicInteger();
 
-    private volatile Optional<ServerIdentity> identity = Optional.empty();
+    /** Completes when the identity was read. */
+    private final CompletableFuture<ServerIdentity> identity;
 
     public JedisConnectionPool(BackendThreads threads, Pool<Connection> pool) {
+        this(threads, pool, new IdleCheck(threads.clock()), new CompletableFuture<>());
+    }
+
+    private JedisConnectionPool(
+            BackendThreads threads,
+            Pool<Connection> pool,
+            IdleCheck idleCheck,
+            CompletableFuture<ServerIdentity> identity) {
         this.threads = threads;
         this.pool = pool;
-        this.idleCheck = new IdleCheck(threads.clock());
+        this.idleCheck = idleCheck;
+        this.identity = identity;
+    }
+
+    /** Borrows from another pool of the same {@link #factory}. */
+    JedisConnectionPool onSameServer(Pool<Connection> other) {
+        return new JedisConnectionPool(threads, other, idleCheck, identity);
+    }
+
+    PooledObjectFactory<Connection> factory() {
+        return pool.getFactory();
+    }
+
+    /** Whether the backend has reached the server, and the client is still open. Takes no lock. */
+    boolean isInUse() {
+        return identity.isDone() && !pool.isClosed();
     }
 
     @Override
@@ -110,7 +135,7 @@ public final class JedisConnectionPool implements ConnectionPool {
 
     @Override
     public String serverName() {
-        return identity.flatMap(ServerIdentity::server)
+        return (identity.isDone() ? identity.resultNow().server() : Optional.<String>empty())
                 .map(server -> "Redis at " + server)
                 .orElse("the Redis of the given client");
     }
@@ -142,11 +167,10 @@ public final class JedisConnectionPool implements ConnectionPool {
      * deadline serves the next request, because connecting may always take longer than a request may.
      */
     private ServerIdentity identity(Deadline deadline) {
-        if (identity.isEmpty()) {
-            Consumer<ServerIdentity> keep = read -> identity = Optional.of(read);
-            keep.accept(mapErrors(deadline, () -> awaitWorker(deadline, this::readIdentity, keep)));
+        if (!identity.isDone()) {
+            identity.complete(mapErrors(deadline, () -> awaitWorker(deadline, this::readIdentity, identity::complete)));
         }
-        return identity.orElseThrow();
+        return identity.resultNow();
     }
 
     private ServerIdentity readIdentity() throws Exception {

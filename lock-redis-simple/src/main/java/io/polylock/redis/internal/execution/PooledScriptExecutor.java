@@ -50,7 +50,7 @@ public final class PooledScriptExecutor implements NodeExecutor {
     private final Semaphore turns;
 
     private final ReplicaAcknowledgement replicas;
-    private final ServerCheck serverCheck = new ServerCheck();
+    private final ServerCheck serverCheck;
 
     /** The scripts that were sent as text before, so that the server probably has them in its cache. */
     private final Set<Script> cached = ConcurrentHashMap.newKeySet();
@@ -65,7 +65,17 @@ public final class PooledScriptExecutor implements NodeExecutor {
      */
     public PooledScriptExecutor(
             BackendThreads threads, ConnectionPool pool, int connections, ReplicaAcknowledgement replicas) {
+        this(threads, pool, connections, replicas, new ServerCheck());
+    }
+
+    private PooledScriptExecutor(
+            BackendThreads threads,
+            ConnectionPool pool,
+            int connections,
+            ReplicaAcknowledgement replicas,
+            ServerCheck serverCheck) {
         this.pool = pool;
+        this.serverCheck = serverCheck;
         int limit = connections < 0 ? Integer.MAX_VALUE : connections;
         var shared = new RequestQueue.Pool(
                 threads, limit, pool::serverName, () -> RedisErrors.queuedTooLong(pool.serverName()));
@@ -75,6 +85,11 @@ public final class PooledScriptExecutor implements NodeExecutor {
         this.holderQueue = newQueue(limit, shared, holderSenders);
         this.turns = new Semaphore(limit, true);
         this.replicas = replicas;
+    }
+
+    /** Returns an executor with its own queues for another pool. The server is checked once for both. */
+    PooledScriptExecutor onSameServer(BackendThreads threads, ConnectionPool other, int connections) {
+        return new PooledScriptExecutor(threads, other, connections, replicas, serverCheck);
     }
 
     private RequestQueue<Script.Call, Object> newQueue(

@@ -8,6 +8,9 @@ public enum QueueKind {
      * wait behind many requests for one contended lock.
      */
     ACQUIRE,
-    /** Scripts of the holder of a lock, such as renewals and releases. */
-    HOLDER
+    /** Scripts of the holder of a lock, such as releases. */
+    HOLDER,
+
+    /** Renewals. They share the queue of the holders, except on the client of an application. */
+    RENEWAL
 }

@@ -70,7 +70,7 @@ public final class RedisOperations {
 
     public RedisOperation<Ownership> renew(LockRequest request) {
         return new RedisOperation<>(
-                calls.renew(List.of(request)), QueueKind.HOLDER, request.answerWithin(), LockReplies::ownership);
+                calls.renew(List.of(request)), QueueKind.RENEWAL, request.answerWithin(), LockReplies::ownership);
     }
 
     /** Renews and probes many locks in few round trips. */
