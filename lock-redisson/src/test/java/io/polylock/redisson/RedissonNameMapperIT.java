@@ -11,8 +11,10 @@ import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.ReleaseOutcome;
+import io.polylock.redisson.internal.client.MappedKeys;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.BatchRenewal;
@@ -22,6 +24,7 @@ import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.RenewResult;
 import java.lang.management.ManagementFactory;
+import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -165,6 +168,30 @@ class RedissonNameMapperIT {
                 backends.forEach(internals -> internals.keys().requireSameOnThisThread(new LockName("invoice")));
 
                 assertThat(waits.getAsLong()).isEqualTo(before);
+            } finally {
+                client.shutdown();
+            }
+        }
+    }
+
+    /** A renewal enters that monitor, and a virtual thread that stands in line for it may get no carrier. */
+    @Test
+    void aCallerDoesNotEnterTheMonitorOfTheKnownKeys() throws Exception {
+        try (RedisServer server = RedisServer.start()) {
+            Config config = RedissonFixture.config(server.url());
+            config.setNameMapper(new Prefix(() -> "app:"));
+            RedissonClient client = Redisson.create(config);
+            try {
+                MappedKeys keys = RedissonInternals.of(client).keys();
+                Field known = MappedKeys.class.getDeclaredField("known");
+                known.setAccessible(true);
+                Thread caller = Thread.ofVirtual().unstarted(() -> keys.requireSameOnThisThread(new LockName("a")));
+                synchronized (known.get(keys)) {
+                    caller.start();
+
+                    Eventually.until(Duration.ofSeconds(10), () -> caller.getState() == Thread.State.TIMED_WAITING);
+                }
+                assertThat(caller.join(Duration.ofSeconds(30))).isTrue();
             } finally {
                 client.shutdown();
             }

@@ -26,7 +26,8 @@ public final class MappedKeys {
             "; give Polylock a client or a URL without that mapper, and put the tenant into the lock name";
 
     private final Function<LockName, String> mapper;
-    private final BackendThreads threads = new BackendThreads("polylock-redisson", LockClock.system());
+    private final BackendThreads ofRequests = new BackendThreads("polylock-redisson", LockClock.system());
+    private final BackendThreads ofCallers = new BackendThreads("polylock-redisson", LockClock.system());
     private final Map<LockName, String> known = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** What the mapper has last put around a name on another thread. A key of the same form needs no other thread. */
@@ -52,29 +53,38 @@ public final class MappedKeys {
         affixes = Optional.of(new Affixes("", ""));
     }
 
-    /** Throws {@link IllegalStateException} if the mapper gives the calling thread another key. */
+    /**
+     * Throws {@link IllegalStateException} if the mapper gives the calling thread another key. That thread may be virtual, and so shares
+     * no monitor and no pool with {@link #of}, which renewals call.
+     */
     public void requireSameOnThisThread(LockName name) {
-        if (!mapper.apply(name).equals(of(name))) {
+        if (!mapper.apply(name).equals(usualKey(name).orElseGet(() -> onOtherThread(name, ofCallers)))) {
             throw new IllegalStateException("the name mapper of the Redisson client maps lock '" + name
                     + "' by the calling thread, but other threads renew and release it" + REMEDY);
         }
     }
 
     String of(LockName name) {
-        Optional<String> usual = affixes.map(around -> around.prefix + name.value() + around.suffix)
+        return usualKey(name)
+                .or(() -> Optional.ofNullable(known.get(name)))
+                .orElseGet(() -> onOtherThread(name, ofRequests));
+    }
+
+    private Optional<String> usualKey(LockName name) {
+        return affixes.map(around -> around.prefix + name.value() + around.suffix)
                 .filter(key -> key.equals(mapper.apply(name)));
-        if (usual.isPresent()) {
-            return usual.get();
-        }
-        String key = Objects.requireNonNullElseGet(known.get(name), () -> onOtherThread(name));
+    }
+
+    private String mapAndRemember(LockName name) {
+        String key = Objects.requireNonNullElseGet(known.get(name), () -> mapper.apply(name));
         known.put(name, key);
         affixes = Affixes.of(name.value(), key);
         return key;
     }
 
-    private String onOtherThread(LockName name) {
+    private String onOtherThread(LockName name, BackendThreads threads) {
         try {
-            var key = CompletableFuture.supplyAsync(() -> mapper.apply(name), threads.pool("mapper"));
+            var key = CompletableFuture.supplyAsync(() -> mapAndRemember(name), threads.pool("mapper"));
             return threads.await(key, TIME_LIMIT).orElseThrow();
         } catch (RejectedExecutionException noThread) {
             throw new LockBackendException(
