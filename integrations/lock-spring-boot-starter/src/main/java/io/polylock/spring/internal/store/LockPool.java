@@ -29,6 +29,9 @@ final class LockPool extends HikariDataSource {
         behind(application).copyStateTo(this);
         setPoolName("polylock");
         setRegisterMbeans(false);
+        // The application's threads may be virtual, and a renewal may wait for the thread that opens a connection.
+        setThreadFactory(null);
+        setScheduledExecutor(null);
         setMaximumPoolSize(size);
         setMinimumIdle(1);
         setInitializationFailTimeout(-1);

@@ -30,7 +30,11 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.logging.Level;
@@ -176,6 +180,24 @@ class JdbcStoreIT {
                 .queryForList(
                         "SELECT unnest(ARRAY[current_user::text, current_setting('search_path'), current_setting('work_mem')])",
                         String.class);
+    }
+
+    @Test
+    void connectsWithoutTheThreadsOfTheApplication() {
+        AtomicInteger started = new AtomicInteger();
+        ThreadFactory virtual = task -> {
+            started.incrementAndGet();
+            return Thread.ofVirtual().unstarted(task);
+        };
+        try (ScheduledExecutorService housekeeper = Executors.newScheduledThreadPool(1, virtual)) {
+            pool.setThreadFactory(virtual);
+            pool.setScheduledExecutor(housekeeper);
+            try (LockPool locks = new LockPool(pool, 1)) {
+                assertThat(session(locks)).startsWith("one");
+            }
+            housekeeper.shutdownNow();
+        }
+        assertThat(started).hasValue(0);
     }
 
     @Test
