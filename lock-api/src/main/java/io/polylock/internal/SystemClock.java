@@ -41,9 +41,13 @@ public final class SystemClock implements LockClock {
 
         @Override
         public void await(Duration longest) throws InterruptedException {
-            if (wakeUps.tryAcquire(Math.max(0, Checks.saturatedNanos(longest)), TimeUnit.NANOSECONDS)) {
-                wakeUps.drainPermits();
+            long nanos = Math.max(0, Checks.saturatedNanos(longest));
+            if (nanos == Long.MAX_VALUE) {
+                wakeUps.acquire(); // A timeout of centuries would still cost a virtual thread a timer.
+            } else if (!wakeUps.tryAcquire(nanos, TimeUnit.NANOSECONDS)) {
+                return;
             }
+            wakeUps.drainPermits();
         }
 
         @Override

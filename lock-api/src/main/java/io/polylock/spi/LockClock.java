@@ -104,6 +104,15 @@ public interface LockClock {
             return lane(name, Integer.MAX_VALUE);
         }
 
+        /**
+         * Creates a pool that starts a virtual thread for each task. By default, it has ordinary threads.
+         *
+         * @param name the second part of the names of its threads
+         */
+        default Executor virtualLane(String name) {
+            return unlimitedLane(name);
+        }
+
         /** Drops scheduled tasks, gives the thread pools one second to finish their tasks, and then interrupts them. */
         @Override
         void close();

@@ -2,9 +2,13 @@
 package io.polylock.spi;
 
 import io.polylock.LockMode;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * 128 random bits that identify one attempt to acquire a lock. The token is secret, because any client that has it can
@@ -12,8 +16,13 @@ import java.util.Objects;
  */
 public final class OwnerToken {
 
-    private static final SecureRandom RANDOM = new SecureRandom();
     private static final int BYTES = 16;
+    private static final byte[] SECRET = new byte[2 * BYTES];
+    private static final AtomicLong LAST_NUMBER = new AtomicLong();
+
+    static {
+        new SecureRandom().nextBytes(SECRET);
+    }
 
     private final String value;
 
@@ -25,11 +34,23 @@ public final class OwnerToken {
         this.mode = mode;
     }
 
-    /** Creates a token from the secure random source of the system. */
+    /**
+     * Creates a token that no other client can guess. It is a hash of a secret from the system's secure random source, because each use
+     * of that source takes a lock, for which virtual threads may stand in line.
+     */
     public static OwnerToken random() {
-        byte[] bits = new byte[BYTES];
-        RANDOM.nextBytes(bits);
-        return new OwnerToken(HexFormat.of().formatHex(bits), LockMode.WRITE);
+        // The clocks tell the copies of a JVM apart that were restored from one snapshot.
+        ByteBuffer input = ByteBuffer.allocate(SECRET.length + 3 * Long.BYTES)
+                .put(SECRET)
+                .putLong(LAST_NUMBER.incrementAndGet())
+                .putLong(LockClock.system().nanoTime())
+                .putLong(LockClock.system().epochMicros());
+        try {
+            byte[] hash = MessageDigest.getInstance("SHA-256").digest(input.array());
+            return new OwnerToken(HexFormat.of().formatHex(hash, 0, BYTES), LockMode.WRITE);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("this JVM lacks SHA-256, which every Java platform must have", e);
+        }
     }
 
     /**

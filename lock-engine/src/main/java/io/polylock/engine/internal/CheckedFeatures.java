@@ -12,7 +12,11 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps the features of a backend, so that the arguments of each call are checked before the backend receives them. Parameters with the
@@ -22,9 +26,13 @@ final class CheckedFeatures {
 
     private CheckedFeatures() {}
 
-    /** Returns a feature whose operations have no arguments as it is. */
+    /**
+     * Returns a feature whose operations have no arguments as it is.
+     *
+     * @param threads runs an operation, and waits for its end
+     */
     @SuppressWarnings("ReferenceEquality")
-    static <F extends BackendFeature> F of(Class<F> type, F feature) {
+    static <F extends BackendFeature> F of(Class<F> type, F feature, Executor threads) {
         if (!type.isInterface()
                 || type.isSealed()
                 || Stream.of(type.getMethods()).allMatch(method -> method.getParameterCount() == 0)) {
@@ -37,11 +45,15 @@ final class CheckedFeatures {
             Parameter[] parameters = method.getParameters();
             Object[] values = new Object[parameters.length];
             Arrays.setAll(values, index -> checked(parameters[index].getName(), arguments[index]));
-            try {
-                return method.invoke(feature, values);
-            } catch (InvocationTargetException e) {
-                throw Objects.requireNonNull(e.getCause());
+            FutureTask<@Nullable Object> operation = new FutureTask<>(() -> method.invoke(feature, values));
+            threads.execute(operation);
+            if (operation.state() == Future.State.FAILED) {
+                Throwable failure = operation.exceptionNow();
+                throw failure instanceof InvocationTargetException
+                        ? Objects.requireNonNull(failure.getCause())
+                        : failure;
             }
+            return operation.resultNow();
         };
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }

@@ -12,6 +12,8 @@ import io.polylock.engine.internal.acquire.FirstConnection;
 import io.polylock.engine.internal.call.Calls;
 import io.polylock.engine.internal.call.SeveralLocks;
 import io.polylock.engine.internal.common.EngineSettings;
+import io.polylock.engine.internal.common.Slot;
+import io.polylock.engine.internal.concurrent.BlockingTask;
 import io.polylock.engine.internal.concurrent.Interrupts;
 import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.leader.Candidates;
@@ -34,6 +36,7 @@ import io.polylock.spi.ReadLeases;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 
 /** Assembles the parts of a lock manager on one backend, and closes them. Also sends the requests that create no lease. Thread-safe. */
 public final class Engine {
@@ -87,13 +90,15 @@ public final class Engine {
         Checks.answerWithin(timeLimit);
         lifecycle.requireOpen();
         Optional<Inspection> inspection = context.feature(Inspection.class);
-        if (inspection.isPresent()) {
-            inspection.get().inspect(PING, timeLimit);
-        } else {
-            context.store()
-                    .backend()
-                    .renew(new LockRequest(PING, OwnerToken.random(), "", Checks.SMALLEST_RENEWED_TTL, timeLimit));
-        }
+        context.blockingRequests().run(Slot.first(PING), () -> {
+            if (inspection.isPresent()) {
+                inspection.get().inspect(PING, timeLimit);
+            } else {
+                context.store()
+                        .backend()
+                        .renew(new LockRequest(PING, OwnerToken.random(), "", Checks.SMALLEST_RENEWED_TTL, timeLimit));
+            }
+        });
         firstConnection.answered();
     }
 
@@ -108,9 +113,14 @@ public final class Engine {
     }
 
     private Optional<Holder> inspect(LockName name) {
+        Inspection inspection = inspection(name);
+        return context.blockingRequests().get(Slot.first(name), () -> inspect(inspection, name));
+    }
+
+    private Optional<Holder> inspect(Inspection inspection, LockName name) {
         long sentNanos = context.nanoTime();
         try {
-            return inspection(name).inspect(name, context.answerWithin());
+            return inspection.inspect(name, context.answerWithin());
         } catch (LockBackendException e) {
             firstConnection.requestFailed(e, context.nanoTime() - sentNanos, context.answerWithin());
             throw e;
@@ -118,7 +128,10 @@ public final class Engine {
     }
 
     public Optional<LockHolder> revoke(LockName name) {
-        return inspection(name).revoke(name, context.answerWithin()).map(holder -> lockHolder(name, holder));
+        Inspection inspection = inspection(name);
+        return context.blockingRequests()
+                .get(Slot.first(name), () -> inspection.revoke(name, context.answerWithin()))
+                .map(holder -> lockHolder(name, holder));
     }
 
     private Inspection inspection(LockName name) {
@@ -139,12 +152,22 @@ public final class Engine {
 
     /** Returns a feature of the backend whose operations check their arguments. */
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return context.feature(type).map(feature -> CheckedFeatures.of(type, feature));
+        return context.feature(type)
+                .map(feature -> CheckedFeatures.of(
+                        type, feature, operation -> context.blockingRequests().run(Slot.first(PING), operation)));
     }
 
     /** Stops the candidates, waits for open leases and running calls, and then ends all threads and the backend. */
     public void close() {
-        candidates.close(this::closeWithin);
+        if (context.virtualCallers().mustHandOff()) {
+            Executor newThread = task -> context.clock().startThread("polylock-close", task);
+            boolean _ = BlockingTask.run(context.virtualCallers(), newThread, () -> {
+                close();
+                return true;
+            });
+        } else {
+            candidates.close(this::closeWithin);
+        }
     }
 
     private void closeWithin(Duration grace) {
@@ -177,6 +200,7 @@ public final class Engine {
             releaser.close();
             context.workers().close();
             context.finisher().close();
+            context.futureCompleter().close();
             context.undoQueue().close();
             context.warnings().flush();
             context.eventPublisher().close();

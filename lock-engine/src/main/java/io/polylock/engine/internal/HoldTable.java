@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** The holds of one manager, by thread and name. Each method works on those of the calling thread. Thread-safe. */
 final class HoldTable {
@@ -41,7 +41,7 @@ final class HoldTable {
 
     ReentrantHold add(ReentrantHold hold, LockManager manager) {
         OfThread thread = Objects.requireNonNullElseGet(
-                threads.get(), () -> new OfThread(new HashMap<>(), new LinkedBlockingQueue<>()));
+                threads.get(), () -> new OfThread(new HashMap<>(), new ConcurrentLinkedQueue<>()));
         threads.set(thread);
         hold.outer = Optional.ofNullable(thread.holds.put(hold.lease.lockName(), hold));
         hold.outer.ifPresent(lost -> lost.outer = Optional.empty());

@@ -25,6 +25,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Waits for a lock without blocking a thread. It carries out the same {@link AcquireSteps} as a blocking call, in <em>runs</em> on
@@ -48,11 +50,13 @@ public final class AsyncAcquire {
      *
      * @param completer completes the future
      * @param events receives the event about a timeout or a failure
+     * @param repeats decides whether a failed call starts again
      */
     private record Caller(
             CompletableFuture<Lease> future,
             Executor completer,
             EventPublisher events,
+            Predicate<LockBackendException> repeats,
             Function<Waiter, AcquireSteps> newSteps) {
 
         void fail(Throwable failure) {
@@ -75,10 +79,12 @@ public final class AsyncAcquire {
     private final AtomicBoolean hasWaitEnded = new AtomicBoolean();
 
     /**
-     * Counts the wait, the current run and a planned repetition. A closing manager waits until all are over, because the store may
+     * Counts the wait, the current run, the release of an unused lease and a planned repetition. A closing manager waits until all are over, because the store may
      * still grant a request of a run after the wait has ended.
      */
     private final AtomicInteger unfinishedParts = new AtomicInteger(1);
+
+    private final CompletableFuture<Void> finished = new CompletableFuture<>();
 
     /** Above zero while a run is queued or under way. Further wake-ups only count up, so that runs never overlap. */
     private final AtomicInteger unhandledWakeUps = new AtomicInteger();
@@ -103,8 +109,12 @@ public final class AsyncAcquire {
     public static AsyncAcquire of(
             CallContext calls, Function<Runnable, Waiter> newWaiter, Function<Waiter, AcquireSteps> newSteps) {
         Executor completer = new CallerLoader().on(calls.engine().futureCompleter());
-        Caller caller =
-                new Caller(new CompletableFuture<>(), completer, calls.engine().eventPublisher(), newSteps);
+        Caller caller = new Caller(
+                new CompletableFuture<>(),
+                completer,
+                calls.engine().eventPublisher(),
+                calls.firstConnection()::repeats,
+                newSteps);
         return new AsyncAcquire(calls, caller, newWaiter, Optional.empty());
     }
 
@@ -112,7 +122,19 @@ public final class AsyncAcquire {
     public static AsyncAcquire ofSlot(CallContext calls, Function<Runnable, Waiter> newWaiter) {
         Function<Waiter, AcquireSteps> newSteps =
                 waiter -> new AcquireLoop(calls, calls.engine().asyncSender(), EventPublisher.NONE, waiter);
-        Caller caller = new Caller(new CompletableFuture<>(), Runnable::run, EventPublisher.NONE, newSteps);
+        Caller caller = new Caller(
+                new CompletableFuture<>(),
+                Runnable::run,
+                EventPublisher.NONE,
+                calls.firstConnection()::repeats,
+                newSteps);
+        return new AsyncAcquire(calls, caller, newWaiter, Optional.empty());
+    }
+
+    /** One wait of a virtual thread, which itself repeats a failed call and publishes its event. */
+    public static AsyncAcquire ofVirtualThread(
+            CallContext calls, Function<Runnable, Waiter> newWaiter, Function<Waiter, AcquireSteps> newSteps) {
+        Caller caller = new Caller(new CompletableFuture<>(), Runnable::run, EventPublisher.NONE, _ -> false, newSteps);
         return new AsyncAcquire(calls, caller, newWaiter, Optional.empty());
     }
 
@@ -125,32 +147,67 @@ public final class AsyncAcquire {
         return waiter;
     }
 
+    /** Completes when the wait has ended, no request of it is in flight, and a lease that came too late is released. */
+    public CompletableFuture<Void> finished() {
+        return finished;
+    }
+
     /** Starts a call of the application, or fails it if too many calls wait already. Must be called only once. */
     public void startIfRoom() {
-        try {
-            calls.lifecycle().requireRoom(waiter.name());
-        } catch (LockBackendException full) {
-            caller.events.callEnded(waiter.name(), full, 0);
-            caller.future.completeExceptionally(full);
-            return;
-        }
-        start();
+        // The application has the future of a virtual thread before the call starts, so its stages need their usual
+        // threads.
+        Executor refuser = context.virtualCallers().mustHandOff() ? caller.completer : Runnable::run;
+        context.virtualCallers().execute(() -> {
+            try {
+                calls.lifecycle().requireRoom(waiter.name());
+                join();
+            } catch (RuntimeException | Error refused) {
+                caller.events.callEnded(waiter.name(), refused, 0);
+                refuser.execute(() -> caller.future.completeExceptionally(refused));
+                return;
+            }
+            wakeUp();
+        });
     }
 
     /** Starts the wait without a check for room, as a part or a repetition of a call that has passed it. Must be called only once. */
     public void start() {
-        calls.firstConnection().callStarted();
         try {
-            calls.lifecycle().callStarted(this, this::failClosed);
+            join();
         } catch (IllegalStateException managerClosed) {
             caller.future.completeExceptionally(managerClosed);
             return;
         }
-        steps.join();
-        deadlineTimer = context.workers()
-                .after(Duration.ofNanos(waiter.remainingNanos(context.nanoTime())), this::checkDeadline);
-        CompletableFuture<Lease> _ = caller.future.whenComplete((_, _) -> endWait());
         wakeUp();
+    }
+
+    /**
+     * Does the same, and carries out the first run on the calling thread if its server has room.
+     *
+     * @throws IllegalStateException if the manager is closed
+     */
+    public void startHere() {
+        join();
+        if (unhandledWakeUps.getAndIncrement() == 0) {
+            steps.nextSlot()
+                    .ifPresentOrElse(
+                            slot -> context.acquireLimiter().executeHere(slot, age(), this::startRun), this::startRun);
+        }
+    }
+
+    private void join() {
+        calls.firstConnection().callStarted();
+        calls.lifecycle().callStarted(this, this::failClosed);
+        CompletableFuture<Lease> _ = caller.future.whenComplete((_, _) -> {
+            if (!hasWaitEnded.get()) {
+                context.virtualCallers().execute(this::endWait);
+            }
+        });
+        steps.join();
+        long untilDeadline = Math.max(
+                waiter.remainingNanos(context.nanoTime()),
+                waiter.origin().leastFirstTimeLimit().toNanos());
+        deadlineTimer = context.workers().after(Duration.ofNanos(untilDeadline), this::checkDeadline);
         cancelTimersIfEnded();
     }
 
@@ -164,17 +221,17 @@ public final class AsyncAcquire {
     private void queueRun() {
         Optional<Slot> slot = steps.nextSlot();
         if (slot.isPresent()) {
-            long remainingAtStart = FullHeap.get(() -> waiter.remainingNanos(context.nanoTime()));
-            context.acquireLimiter()
-                    .execute(
-                            slot.get(),
-                            () -> Age.of(waiter.remainingNanos(context.nanoTime()), remainingAtStart),
-                            this::startRun);
+            context.acquireLimiter().execute(slot.get(), age(), this::startRun);
         } else {
             context.stepPool().execute(() -> {
                 var _ = startRun();
             });
         }
+    }
+
+    private Supplier<Age> age() {
+        long remainingAtStart = FullHeap.get(() -> waiter.remainingNanos(context.nanoTime()));
+        return () -> Age.of(waiter.remainingNanos(context.nanoTime()), remainingAtStart);
     }
 
     /** Returns a future that completes at the end of the run. Until then, the call keeps its place in the limiter. */
@@ -237,16 +294,17 @@ public final class AsyncAcquire {
         });
     }
 
-    private static void releaseUnused(LeaseHandle lease) {
-        CompletableFuture<?> _ = FullHeap.get(lease::startReleaseOfUnused);
+    private void releaseUnused(LeaseHandle lease) {
+        unfinishedParts.incrementAndGet();
+        CompletableFuture<?> _ = FullHeap.get(lease::startReleaseOfUnused)
+                .whenComplete((_, _) -> context.virtualCallers().execute(this::partFinished));
     }
 
     private void fail(Throwable last) {
         Throwable failure = last instanceof LockBackendException known
                 ? FirstConnection.failureOfCall(earlierFailure, known)
                 : last;
-        if (failure instanceof LockBackendException known
-                && calls.firstConnection().repeats(known)) {
+        if (failure instanceof LockBackendException known && caller.repeats.test(known)) {
             repeatLater(known);
         } else if (endWait()) {
             FullHeap.repeat(() -> caller.events.callEnded(
@@ -304,7 +362,7 @@ public final class AsyncAcquire {
             return false;
         }
         cancelTimersIfEnded();
-        FullHeap.get(steps::leave).ifPresent(AsyncAcquire::releaseUnused);
+        FullHeap.get(steps::leave).ifPresent(this::releaseUnused);
         partFinished();
         return true;
     }
@@ -312,6 +370,7 @@ public final class AsyncAcquire {
     private void partFinished() {
         if (unfinishedParts.decrementAndGet() == 0) {
             calls.lifecycle().callEnded(this);
+            finished.complete(null);
         }
     }
 

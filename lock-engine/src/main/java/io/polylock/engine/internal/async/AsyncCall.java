@@ -3,7 +3,6 @@ package io.polylock.engine.internal.async;
 
 import io.polylock.Lease;
 import io.polylock.LeaseLostException;
-import io.polylock.LossCause;
 import io.polylock.engine.internal.concurrent.CallerLoader;
 import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.lease.LeaseHandle;
@@ -49,8 +48,7 @@ public final class AsyncCall<T> {
             // The application has ended the call, other stages have used the threads of the manager for too long, or
             // the machine slept.
             var _ = lease.startReleaseOfUnused();
-            LossCause cause = lease.lossCause().orElse(LossCause.EXPIRED);
-            result.completeExceptionally(new LeaseLostException(lease.lockName(), cause));
+            result.completeExceptionally(lease.loss());
             return;
         }
         CompletionStage<T> stage = startBody(lease);

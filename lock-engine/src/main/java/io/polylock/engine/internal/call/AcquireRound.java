@@ -11,31 +11,30 @@ import io.polylock.engine.internal.lease.LeaseHandle;
 import io.polylock.engine.internal.queue.AttemptContext;
 import io.polylock.engine.internal.queue.AttemptResult;
 import io.polylock.engine.internal.queue.Recipient;
-import io.polylock.engine.internal.support.Futures;
-import io.polylock.internal.Checks;
+import io.polylock.engine.internal.request.ServerLimiters;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.stream.IntStream;
+import java.util.concurrent.CompletableFuture;
 
 /**
- * Asks for several locks in one round trip, and keeps those before the first one that it does not get. Thread-safe.
+ * Asks for several locks in one round trip, and keeps those before the first one that it does not get. Used by one thread at a time.
  *
  * <p>It leaves out a lock that another call of this manager holds or waits for, and all later ones, so that it overtakes no such call.
  */
-public final class AcquireRound {
+final class AcquireRound {
 
     static final int MOST_LOCKS = 256;
 
-    private final EngineContext context;
-    private final CallContext calls;
+    private final ServerLimiters.Places places;
+    private final List<PendingStep<AttemptResult>> attempts = new ArrayList<>();
+    private final List<AttemptResult> missed = new ArrayList<>();
 
-    public AcquireRound(EngineContext context, CallContext calls) {
-        this.context = context;
-        this.calls = calls;
+    private AcquireRound(ServerLimiters.Places places) {
+        this.places = places;
     }
 
     record Lock(LockName name, LockOptions options) {}
@@ -51,39 +50,63 @@ public final class AcquireRound {
         static final Result NONE = new Result(List.of(), List.of(), Optional.empty());
     }
 
-    /** Sends nothing unless it can ask for at least two locks. An interrupt does not end the round, and stays set. */
-    Result run(List<Lock> locks, Duration timeLimit) {
+    /** Sends nothing unless it can ask for at least two locks. {@link #finish} must follow when the {@link #answers} are complete. */
+    static AcquireRound start(CallContext calls, List<Lock> locks, Duration timeLimit) {
+        EngineContext context = calls.engine();
         List<Slot> possible = locks.stream()
-                .map(this::slot)
+                .map(lock -> slot(lock, context))
                 .takeWhile(slot -> calls.waitQueues().isUnused(slot.storedName()))
                 .toList();
         calls.lifecycle().requireOpen();
-
-        if (possible.size() < 2) {
-            return Result.NONE;
+        AcquireRound round =
+                new AcquireRound(context.acquireLimiter().takeFreePlaces(possible.size() < 2 ? List.of() : possible));
+        if (round.places.count() >= 2) {
+            round.ask(calls, locks, possible.subList(0, round.places.count()), timeLimit);
         }
-        return context.acquireLimiter()
-                .runInFreePlaces(possible, slots -> slots.size() < 2 ? Result.NONE : ask(locks, slots, timeLimit));
+        return round;
     }
 
     /** A round asks for one permit of a lock. If that is taken, the call searches for another. */
-    private Slot slot(Lock lock) {
+    private static Slot slot(Lock lock, EngineContext context) {
         LockOptions options = lock.options();
         int permit = options.hasPermits() ? 1 + context.clock().random().nextInt(options.permits()) : 1;
         return Slot.of(lock.name(), permit).withMode(options.mode());
     }
 
-    private Result ask(List<Lock> locks, List<Slot> slots, Duration timeLimit) {
-        long startNanos = context.nanoTime();
-        List<AttemptResult> missed = new ArrayList<>();
-        Recipient recipient = () -> missed.isEmpty() ? OptionalLong.of(startNanos) : OptionalLong.empty();
-        AttemptContext attemptContext = AttemptContext.firstAsk(recipient);
-        List<PendingStep<AttemptResult>> attempts = IntStream.range(0, slots.size())
-                .mapToObj(i -> calls.attempt()
-                        .start(context.asyncSender(), slots.get(i), locks.get(i).options(), timeLimit, attemptContext))
-                .toList();
-        // This wait needs no tight limit, because the backend ends each request at its timeout.
-        Futures.awaitAll(attempts.stream().map(PendingStep::answer).toList(), context.clock(), Checks.LARGEST_TTL);
+    private void ask(CallContext calls, List<Lock> locks, List<Slot> slots, Duration timeLimit) {
+        try {
+            long startNanos = calls.engine().nanoTime();
+            Recipient recipient = () -> missed.isEmpty() ? OptionalLong.of(startNanos) : OptionalLong.empty();
+            AttemptContext attemptContext = AttemptContext.firstAsk(recipient);
+            for (int i = 0; i < slots.size(); i++) {
+                attempts.add(calls.attempt()
+                        .start(
+                                calls.engine().asyncSender(),
+                                slots.get(i),
+                                locks.get(i).options(),
+                                timeLimit,
+                                attemptContext));
+            }
+        } catch (RuntimeException | Error e) {
+            places.giveBack();
+            throw e;
+        }
+    }
+
+    List<? extends CompletableFuture<?>> answers() {
+        return attempts.stream().map(PendingStep::answer).toList();
+    }
+
+    /** Turns the answers into leases. An interrupt stays set. */
+    Result finish() {
+        try {
+            return result();
+        } finally {
+            places.giveBack();
+        }
+    }
+
+    private Result result() {
         List<LeaseHandle> kept = new ArrayList<>();
         List<LeaseHandle> unused = new ArrayList<>();
         for (PendingStep<AttemptResult> attempt : attempts) {

@@ -7,7 +7,7 @@ import io.polylock.engine.internal.queue.Waiter;
 import io.polylock.internal.Checks;
 import java.time.Duration;
 
-/** The time of one {@code acquireAll}, which all its locks share. Used by one thread. */
+/** The time of one {@code acquireAll}, which all its locks share. Used by one thread at a time. */
 final class CallTime {
 
     /**

@@ -5,70 +5,56 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockException;
 import io.polylock.LockTimeoutException;
-import io.polylock.engine.internal.acquire.AcquireLoop;
-import io.polylock.engine.internal.acquire.AcquireSteps;
 import io.polylock.engine.internal.acquire.CallContext;
-import io.polylock.engine.internal.acquire.FirstConnection;
-import io.polylock.engine.internal.acquire.Progress;
 import io.polylock.engine.internal.async.AsyncAcquire;
 import io.polylock.engine.internal.async.AsyncCall;
 import io.polylock.engine.internal.common.LockOptions;
-import io.polylock.engine.internal.common.Slot;
 import io.polylock.engine.internal.concurrent.Interruptible;
 import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.event.EventPublisher;
 import io.polylock.engine.internal.lease.LeaseHandle;
-import io.polylock.engine.internal.permit.PermitQueues;
-import io.polylock.engine.internal.permit.SlotSearch;
-import io.polylock.engine.internal.queue.Recipient;
 import io.polylock.engine.internal.queue.Waiter;
-import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.internal.Checks;
-import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 
-/** Starts the calls that acquire one lock: checks their arguments, selects their steps, and runs those of a blocking call. Thread-safe. */
+/** Starts the calls that acquire one lock: checks their arguments, and publishes the failure of a blocking call. Thread-safe. */
 public final class Calls {
 
     private final CallContext calls;
     private final EngineContext context;
-    private final PermitQueues permitQueues;
+    private final StepsFactory factory;
+    private final BlockingCalls blockingCalls;
 
     public Calls(CallContext calls) {
         this.calls = calls;
         this.context = calls.engine();
-        this.permitQueues = new PermitQueues(calls);
+        this.factory = new StepsFactory(calls);
+        this.blockingCalls = new BlockingCalls(calls, factory);
     }
 
     /** Makes one attempt. Returns empty if other owners hold the lock or all its permits. */
     public Optional<Lease> tryAcquire(LockName name, LockOptions options) throws InterruptedException {
         check(name, options, Duration.ZERO);
-        Recipient recipient = Recipient.startedAt(context.nanoTime());
-        LongSupplier timeLimit = context.answerWithin()::toNanos;
-        FirstConnection.Call<Optional<Lease>> attempt = _ -> {
-            SlotSearch search = new SlotSearch(calls, context.blockingSender(), name, options, recipient, timeLimit);
-            return SingleAttempt.lease(name, search.run()).map(Lease.class::cast);
-        };
-        // Closing the manager need not end this call, because each of its requests has a timeout.
-        return call(
-                name,
-                () -> {},
-                context.eventPublisher(),
-                () -> calls.firstConnection().run(Duration.ZERO, attempt));
+        try {
+            return Optional.of(publishingFailure(
+                    name, EventPublisher.NONE, () -> await(name, options, Duration.ZERO, Duration.ZERO)));
+        } catch (LockTimeoutException taken) {
+            return Optional.empty();
+        }
     }
 
-    /** Waits for the lock on the calling thread. */
+    /** Waits for the lock. */
     public LeaseHandle acquire(LockName name, LockOptions options, Duration wait) throws InterruptedException {
         return acquire(name, options, wait, Duration.ZERO);
     }
 
-    /** Waits on the calling thread. The first request has the full timeout, so that a short wait also gets a free lock. */
+    /** Waits for the lock. The first request has the full timeout, so that a short wait also gets a free lock. */
     public LeaseHandle acquireWithFullFirstAttempt(LockName name, LockOptions options, Duration wait)
             throws InterruptedException {
         return acquire(name, options, wait, context.answerWithin());
@@ -78,16 +64,17 @@ public final class Calls {
             throws InterruptedException {
         check(name, options, wait);
         requireRoom(name);
-        LockClock.Pause pause = context.clock().newPause();
+        return publishingFailure(name, context.eventPublisher(), () -> await(name, options, wait, leastFirstTimeLimit));
+    }
+
+    private LeaseHandle await(LockName name, LockOptions options, Duration wait, Duration leastFirstTimeLimit)
+            throws InterruptedException {
         long startNanos = context.nanoTime();
         Waiter.Origin origin = Waiter.Origin.ofCall(startNanos, leastFirstTimeLimit, Waiter.Start.IN_TIME);
-        FirstConnection.Call<LeaseHandle> attempt =
-                time -> await(name, options, time, origin.after(context.nanoTime() - startNanos), pause);
-        return call(
-                name,
-                pause::wake,
-                context.eventPublisher(),
-                () -> calls.firstConnection().run(wait, attempt));
+        BlockingCalls.Attempt attempt =
+                (time, waits) -> waits.forLock(name, options, time, origin.after(context.nanoTime() - startNanos))
+                        .thenApply(List::of);
+        return blockingCalls.run(name, wait, options.minValidity(), attempt).getFirst();
     }
 
     /**
@@ -96,8 +83,8 @@ public final class Calls {
      */
     public LeaseHandle acquireOnce(LockName name, LockOptions options, Duration wait, Waiter.Origin origin)
             throws InterruptedException {
-        LockClock.Pause pause = context.clock().newPause();
-        return call(name, pause::wake, EventPublisher.NONE, () -> await(name, options, wait, origin, pause));
+        return publishingFailure(
+                name, EventPublisher.NONE, () -> blockingCalls.ownThread().await(name, options, wait, origin));
     }
 
     /** Waits for the lock without blocking a thread. */
@@ -121,17 +108,22 @@ public final class Calls {
 
     private AsyncAcquire newAsyncAcquire(LockName name, LockOptions options, Duration wait) {
         check(name, options, wait);
+        Waiter.Origin origin = Waiter.Origin.ofCall(context.nanoTime(), Duration.ZERO, Waiter.Start.IN_TIME);
         return AsyncAcquire.of(
                 calls,
-                wakeUp -> new Waiter(slot(name, options), options, context.nanoTime(), timeOf(wait), wakeUp),
-                waiter -> newSteps(waiter, wait, context.asyncSender()));
+                wakeUp -> factory.newWaiter(name, options, wait, origin, wakeUp),
+                waiter -> factory.newSteps(waiter, wait, context.asyncSender()));
+    }
+
+    BlockingCalls blockingCalls() {
+        return blockingCalls;
     }
 
     void requireRoom(LockName name) {
         try {
             calls.lifecycle().requireRoom(name);
         } catch (LockBackendException full) {
-            context.eventPublisher().callEnded(name, full, 0);
+            context.virtualCallers().execute(() -> context.eventPublisher().callEnded(name, full, 0));
             throw full;
         }
     }
@@ -142,56 +134,18 @@ public final class Calls {
         context.store().backend().checkCaller(name);
     }
 
-    /** Runs a blocking call, for which a closing manager waits, and publishes its failure. */
-    private <T> T call(LockName name, Runnable onClose, EventPublisher timeouts, Interruptible<T> work)
+    private <T> T publishingFailure(LockName name, EventPublisher timeouts, Interruptible<T> call)
             throws InterruptedException {
-        Object runningCall = new Object();
-        calls.lifecycle().callStarted(runningCall, onClose);
         long startNanos = context.nanoTime();
         try {
-            return work.run();
+            return call.run();
         } catch (LockException e) {
             EventPublisher publisher = e instanceof LockTimeoutException ? timeouts : context.eventPublisher();
-            publisher.callEnded(name, e, context.nanoTime() - startNanos);
-            throw e;
-        } finally {
-            calls.lifecycle().callEnded(runningCall);
-        }
-    }
-
-    /** Runs the steps of a waiter on the calling thread. */
-    LeaseHandle await(LockName name, LockOptions options, Duration wait, Waiter.Origin origin, LockClock.Pause pause)
-            throws InterruptedException {
-        Waiter waiter = new Waiter(slot(name, options), options, context.nanoTime(), timeOf(wait), pause::wake, origin);
-        AcquireSteps steps = newSteps(waiter, wait, context.blockingSender());
-        try {
-            steps.join();
-            Progress progress = steps.runUntilPause();
-            while (progress instanceof Progress.Paused paused) {
-                pause.await(paused.time());
-                progress = steps.runUntilPause();
+            long waitedNanos = context.nanoTime() - startNanos;
+            if (publisher.isObserved()) {
+                context.virtualCallers().execute(() -> publisher.callEnded(name, e, waitedNanos));
             }
-            return ((Progress.Done) progress).lease(); // A blocking sender leaves no request pending.
-        } finally {
-            steps.leave().ifPresent(LeaseHandle::releaseUnused);
+            throw e;
         }
-    }
-
-    private static Slot slot(LockName name, LockOptions options) {
-        return Slot.first(name).withMode(options.mode());
-    }
-
-    /** A call with a wait of zero makes one attempt, which may take the timeout of a request. */
-    private Duration timeOf(Duration wait) {
-        return wait.isZero() ? context.answerWithin() : wait;
-    }
-
-    private AcquireSteps newSteps(Waiter waiter, Duration wait, RequestSender sender) {
-        if (wait.isZero()) {
-            return new SingleAttempt(calls, sender, waiter);
-        }
-        return waiter.options().hasPermits()
-                ? permitQueues.newCall(waiter, sender)
-                : new AcquireLoop(calls, sender, context.eventPublisher(), waiter);
     }
 }

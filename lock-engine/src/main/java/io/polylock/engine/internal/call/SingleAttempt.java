@@ -48,7 +48,7 @@ public final class SingleAttempt implements AcquireSteps {
     }
 
     /** Returns the lease of a search that has ended, or empty if other owners hold the lock. */
-    static Optional<LeaseHandle> lease(LockName name, AttemptResult result) {
+    private static Optional<LeaseHandle> lease(LockName name, AttemptResult result) {
         return switch (result) {
             case AttemptResult.Acquired(var lease) -> Optional.of(lease);
             case AttemptResult.Contended(var _, var obstacle)

@@ -1,21 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.engine.internal.concurrent;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.engine.internal.support.FullHeap;
-import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.Queue;
+import java.util.Deque;
+import java.util.LinkedList;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Threads that run code of the application, which may block. The pool adds spare threads in each interval in which its oldest task has
- * waited for a whole one. Thread-safe.
+ * Threads that run code of the application, which may block. Thread-safe.
+ *
+ * <ol>
+ *   <li>A few platform threads run the tasks in their order.
+ *   <li>The pool adds spare threads in each interval in which its oldest task has waited for a whole one.
+ *   <li>While all of these are busy, each waiting task also gets a virtual thread. That takes the task only when it runs, so a platform
+ *       thread that is free earlier still can.
+ * </ol>
  */
 public final class CompletionPool implements Executor {
 
@@ -24,98 +32,121 @@ public final class CompletionPool implements Executor {
     /** What the threads run. */
     public enum Job {
         /** Gets one thread in each interval, because a busy pool that does not block gains nothing from more. */
-        STAGES(
-                "completion",
-                16,
-                1,
-                "complete futures are busy, so futures miss their deadlines; run stages and bodies of callAsync that block"),
+        STAGES("completion", 16, 1),
         /** Doubles its threads, because one outage ends all leases at the same time. */
-        LOSS_ACTIONS(
-                "callback",
-                254,
-                2,
-                "run loss actions are busy, so holders learn late of a loss; run actions that block");
+        LOSS_ACTIONS("callback", 254, 2);
 
         private final String threadName;
         private final int mostSpareThreads;
         private final int growth;
-        private final String warning;
 
-        Job(String threadName, int mostSpareThreads, int growth, String warning) {
+        Job(String threadName, int mostSpareThreads, int growth) {
             this.threadName = threadName;
             this.mostSpareThreads = mostSpareThreads;
             this.growth = growth;
-            this.warning = warning;
         }
     }
 
-    /** The thread that removes a task from the queue runs it. */
-    private static final class Task {
-
-        private final Runnable action;
-        private final long sinceNanos;
-
-        /** Without it, the pool would search the whole queue for each task that a spare thread has removed. */
-        private volatile boolean isTaken;
-
-        Task(Runnable action, long sinceNanos) {
-            this.action = action;
-            this.sinceNanos = sinceNanos;
-        }
-    }
+    /** The thread that sets {@code isTaken} runs the action. */
+    private record Task(Runnable action, long sinceNanos, AtomicBoolean isTaken, AtomicBoolean hasVirtualThread) {}
 
     private final Job job;
     private final LockClock clock;
     private final SafeTimer timer;
+    private final VirtualCallers callers;
     private final int threads;
     private final Executor pool;
     private final Executor sparePool;
+    private final Executor virtualThreads;
 
-    /** Not a lock-free queue, which can run out of memory after it has added or removed a task. */
-    private final Queue<Task> waiting = new LinkedBlockingDeque<>();
+    /** Starts the virtual threads, because the JVM keeps them in a table for which other virtual threads may stand in line. */
+    private final Executor starter;
+
+    /** May have tasks that are taken, because virtual threads must not enter the monitor. A full heap cannot damage a linked list. */
+    @GuardedBy("this")
+    @SuppressWarnings("JdkObsolete")
+    private final Deque<Task> waiting = new LinkedList<>();
 
     private final AtomicInteger unfinished = new AtomicInteger();
     private final AtomicInteger spareThreads = new AtomicInteger();
     private final AtomicBoolean checkPlanned = new AtomicBoolean();
-    private final AtomicBoolean warned = new AtomicBoolean();
 
-    public CompletionPool(Job job, LockClock clock, LockClock.Workers workers, SafeTimer timer, int threads) {
+    public CompletionPool(Job job, LockClock clock, SafeTimer timer, VirtualCallers callers, int threads) {
+        LockClock.Workers workers = timer.workers();
         this.job = job;
         this.clock = clock;
         this.timer = timer;
+        this.callers = callers;
         this.threads = threads;
         this.pool = ReliableExecutor.of(workers, job.threadName, threads, timer);
         this.sparePool = workers.lane(job.threadName + "-spare", job.mostSpareThreads);
+        this.starter = workers.lane(job.threadName + "-starter", 1);
+        this.virtualThreads = workers.virtualLane(job.threadName + "-virtual");
     }
 
     @Override
     public void execute(Runnable action) {
-        Task task = new Task(action, clock.nanoTime());
+        if (callers.mustHandOff()) {
+            callers.execute(() -> execute(action));
+            return;
+        }
+        Task task = new Task(action, clock.nanoTime(), new AtomicBoolean(), new AtomicBoolean());
         boolean mustWait = unfinished.incrementAndGet() > threads;
         Runnable start = FullHeap.repeating(() -> {
             pool.execute(FullHeap.repeating(() -> run(task)));
             if (mustWait) {
                 planCheck();
+                overflowIfFull();
             }
         });
-        waiting.add(task);
+        synchronized (this) {
+            waiting.add(task);
+        }
         start.run();
     }
 
+    /** Runs the remaining tasks on new threads, because a caller may wait for them. Must be called after the pools have ended. */
+    public void close() {
+        for (Optional<Task> next = takeOldest(); next.isPresent(); next = takeOldest()) {
+            clock.startThread("polylock-last-completion", next.get().action);
+        }
+    }
+
     private void run(Task task) {
-        if (!task.isTaken && waiting.remove(task)) {
+        if (!task.isTaken.getAndSet(true)) {
+            dropTaken();
             finish(task);
         }
     }
 
     private void finish(Task task) {
-        task.isTaken = true;
         try {
             task.action.run();
         } finally {
             unfinished.decrementAndGet();
         }
     }
+
+    private synchronized void dropTaken() {
+        while (!waiting.isEmpty() && waiting.getFirst().isTaken.get()) {
+            waiting.removeFirst();
+        }
+    }
+
+    private synchronized Optional<Task> oldest() {
+        dropTaken();
+        return Optional.ofNullable(waiting.peekFirst());
+    }
+
+    private Optional<Task> takeOldest() {
+        Optional<Task> oldest = oldest();
+        while (oldest.isPresent() && oldest.get().isTaken.getAndSet(true)) {
+            oldest = oldest();
+        }
+        return oldest;
+    }
+
+    // Spare threads
 
     private void planCheck() {
         if (!checkPlanned.compareAndSet(false, true)) {
@@ -129,25 +160,19 @@ public final class CompletionPool implements Executor {
 
     private void check() {
         checkPlanned.set(false);
-        Task oldest = waiting.peek();
-        if (oldest == null) {
+        Optional<Task> oldest = oldest();
+        if (oldest.isEmpty()) {
             return;
         }
         planCheck();
-        if (clock.nanoTime() - oldest.sinceNanos < INTERVAL.toNanos()) {
+        if (clock.nanoTime() - oldest.get().sinceNanos < INTERVAL.toNanos()) {
             return;
         }
-        if (spareThreads.get() < job.mostSpareThreads) {
-            int present = spareThreads.get();
-            int wanted = Math.min(job.mostSpareThreads, present * job.growth + 1);
-            for (int i = present; i < wanted; i++) {
-                addSpareThread();
-            }
-        } else if (warned.compareAndSet(false, true)) {
-            SafeLog.log(
-                    Level.WARNING,
-                    "all " + (threads + job.mostSpareThreads) + " threads that " + job.warning
-                            + " on an executor of the application");
+        overflowIfFull();
+        int present = spareThreads.get();
+        int wanted = Math.min(job.mostSpareThreads, present * job.growth + 1);
+        for (int i = present; i < wanted; i++) {
+            addSpareThread();
         }
     }
 
@@ -162,14 +187,43 @@ public final class CompletionPool implements Executor {
     private void runWaiting() {
         try {
             while (!Thread.currentThread().isInterrupted()) {
-                Task task = waiting.poll();
-                if (task == null) {
+                Optional<Task> task = takeOldest();
+                if (task.isEmpty()) {
                     return;
                 }
-                finish(task);
+                finish(task.get());
             }
         } finally {
             spareThreads.decrementAndGet();
         }
+    }
+
+    // Virtual threads
+
+    private void overflowIfFull() {
+        if (spareThreads.get() >= job.mostSpareThreads) {
+            BestEffort.isolate(Level.DEBUG, "no virtual thread for stages", () -> starter.execute(this::overflow));
+        }
+    }
+
+    private void overflow() {
+        for (Task task : withoutVirtualThread()) {
+            task.hasVirtualThread.set(BestEffort.isolate(
+                    Level.DEBUG,
+                    "no virtual thread for stages",
+                    () -> virtualThreads.execute(() -> {
+                        if (!task.isTaken.getAndSet(true)) {
+                            finish(task);
+                        }
+                    })));
+        }
+    }
+
+    /** Returns the newest tasks in their order. */
+    private synchronized List<Task> withoutVirtualThread() {
+        return waiting.reversed().stream()
+                .takeWhile(task -> !task.hasVirtualThread.get())
+                .toList()
+                .reversed();
     }
 }

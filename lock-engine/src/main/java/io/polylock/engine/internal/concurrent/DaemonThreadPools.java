@@ -6,9 +6,11 @@ import io.polylock.internal.DaemonThreads;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -46,12 +48,26 @@ public final class DaemonThreadPools {
                 poolName, new ThreadPoolExecutor(0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>()));
     }
 
-    private synchronized ExecutorService add(String poolName, ThreadPoolExecutor pool) {
-        if (closed) {
-            throw new RejectedExecutionException(name + " is closed");
-        }
+    /** Starts a virtual thread for each task. */
+    ExecutorService openVirtual(String poolName) {
+        ThreadFactory threads = Thread.ofVirtual()
+                .name(name + "-" + poolName + "-", 1)
+                .inheritInheritableThreadLocals(false)
+                .factory();
+        return add(Executors.newThreadPerTaskExecutor(threads));
+    }
+
+    private ExecutorService add(String poolName, ThreadPoolExecutor pool) {
         pool.setThreadFactory(DaemonThreads.numbered(name + "-" + poolName));
         pool.allowCoreThreadTimeOut(true);
+        return add(pool);
+    }
+
+    private synchronized ExecutorService add(ExecutorService pool) {
+        if (closed) {
+            pool.shutdown();
+            throw new RejectedExecutionException(name + " is closed");
+        }
         pools.add(pool);
         return pool;
     }

@@ -36,8 +36,13 @@ public final class Interrupts {
      */
     public static void check(String situation, LockName name) throws InterruptedException {
         if (Thread.interrupted()) {
-            throw new InterruptedException("interrupted " + situation + " lock '" + name + "'");
+            throw of(situation, name);
         }
+    }
+
+    /** The exception of {@link #check}. */
+    public static InterruptedException of(String situation, LockName name) {
+        return new InterruptedException("interrupted " + situation + " lock '" + name + "'");
     }
 
     /** Does the same after a request, whose failure the exception keeps. */

@@ -6,11 +6,15 @@ import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.internal.DaemonThreads;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 
 /** The timer and the thread pools of the system clock. Thread-safe. */
 public final class ThreadWorkers implements LockClock.Workers {
+
+    /** The pools that renew, undo or report a loss. A log handler may block, or virtual threads may stand in line for it. */
+    private static final List<String> URGENT = List.of("renewal", "step", "request", "caller");
 
     private final TimerThread timer;
     private final DaemonThreadPools daemonThreadPools;
@@ -33,12 +37,21 @@ public final class ThreadWorkers implements LockClock.Workers {
             FullHeap.awaitRoom();
             task.run();
         });
-        return name.startsWith("renewal") ? task -> pool.execute(SafeLog.withoutBlocking(task)) : pool;
+        return withoutWaitForLog(name, pool);
     }
 
     @Override
     public Executor unlimitedLane(String name) {
-        return daemonThreadPools.openUnlimited(name);
+        return withoutWaitForLog(name, daemonThreadPools.openUnlimited(name));
+    }
+
+    private static Executor withoutWaitForLog(String name, Executor pool) {
+        return URGENT.stream().anyMatch(name::startsWith) ? task -> pool.execute(SafeLog.withoutBlocking(task)) : pool;
+    }
+
+    @Override
+    public Executor virtualLane(String name) {
+        return daemonThreadPools.openVirtual(name);
     }
 
     @Override

@@ -8,7 +8,9 @@ import io.polylock.engine.internal.concurrent.CompletionPool;
 import io.polylock.engine.internal.concurrent.FutureCompleter;
 import io.polylock.engine.internal.concurrent.ReliableExecutor;
 import io.polylock.engine.internal.concurrent.SafeTimer;
+import io.polylock.engine.internal.concurrent.VirtualCallers;
 import io.polylock.engine.internal.event.EventPublisher;
+import io.polylock.engine.internal.request.BlockingRequests;
 import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.engine.internal.request.ServerLimiters;
 import io.polylock.engine.internal.request.Store;
@@ -32,6 +34,7 @@ import java.util.function.Supplier;
  * @param finisher has the tasks that a closing manager must not drop, because futures would never complete
  * @param blockingSender sends requests on the calling thread
  * @param asyncSender never blocks
+ * @param callerSender sends the requests of the calls for which virtual threads wait
  * @param acquireLimiter starts the steps of asynchronous calls that send a request
  * @param releaseLimiter starts asynchronous releases, which thus never wait behind acquire requests
  */
@@ -48,10 +51,13 @@ public record EngineContext(
         Executor stepPool,
         Executor subscriptionPool,
         Executor callbackPool,
-        Executor futureCompleter,
+        CompletionPool futureCompleter,
         FutureCompleter finisher,
+        VirtualCallers virtualCallers,
+        BlockingRequests blockingRequests,
         RequestSender blockingSender,
         RequestSender asyncSender,
+        RequestSender callerSender,
         ServerLimiters acquireLimiter,
         ServerLimiters releaseLimiter) {
 
@@ -64,17 +70,18 @@ public record EngineContext(
         SafeTimer timer = new SafeTimer(workers);
         FutureCompleter finisher = new FutureCompleter(clock);
         Executor stepPool = ReliableExecutor.of(workers, "step", threads.asyncSteps(), timer);
-        Executor callbackPool =
-                new CompletionPool(CompletionPool.Job.LOSS_ACTIONS, clock, workers, timer, threads.callbacks());
-        WarningLog warnings = new WarningLog("the store", clock, workers, callbackPool);
-
+        VirtualCallers callers = new VirtualCallers(clock, workers.unlimitedLane("caller"));
+        WarningLog warnings =
+                new WarningLog("the store", clock, workers, ReliableExecutor.of(workers, "warning", 1, timer));
         // A blocking backend has a thread for each place of the acquire requests, the releases and the undos.
         int least = threads.asyncRequests();
         int requestThreads = 2 * least + 1;
         Supplier<Executor> requestPool =
                 () -> finisher.on(ReliableExecutor.of(workers, "request", requestThreads, timer));
-        RequestSender sender = new RequestSender(
-                store, Optional.of(new ServerLimiters(store, (_, _) -> requestThreads, requestThreads, requestPool)));
+        RequestSender sender = RequestSender.nonBlocking(
+                store, new ServerLimiters(store, (_, _) -> requestThreads, requestThreads, requestPool));
+        Supplier<Executor> callerRequestPool =
+                () -> finisher.on(ReliableExecutor.of(workers, "caller-request", BlockingRequests.THREADS, timer));
         UndoQueue undos = new UndoQueue(
                 sender, stepPool, clock, workers, settings.undo(), options.answerWithin(), events, warnings);
 
@@ -99,11 +106,14 @@ public record EngineContext(
                 undos,
                 stepPool,
                 workers.lane("subscription", threads.subscriptions()),
-                callbackPool,
-                finisher.on(new CompletionPool(CompletionPool.Job.STAGES, clock, workers, timer, threads.callbacks())),
+                new CompletionPool(CompletionPool.Job.LOSS_ACTIONS, clock, timer, callers, threads.callbacks()),
+                new CompletionPool(CompletionPool.Job.STAGES, clock, timer, callers, threads.callbacks()),
                 finisher,
-                new RequestSender(store, Optional.empty()),
+                callers,
+                new BlockingRequests(store, callers, callerRequestPool, clock, options.answerWithin()),
+                RequestSender.blocking(store),
                 sender,
+                sender.forCallsOf(callers),
                 new ServerLimiters(store, acquires, least, () -> stepPool),
                 releaseLimiter);
     }

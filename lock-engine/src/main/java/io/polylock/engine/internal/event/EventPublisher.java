@@ -131,7 +131,8 @@ public final class EventPublisher {
         dispatchers.forEach(ListenerDispatcher::close);
     }
 
-    private boolean isObserved() {
+    /** Returns whether an event would reach a listener or a recording. */
+    public boolean isObserved() {
         return !dispatchers.isEmpty() || (JfrGate.isRecording() && this != NONE);
     }
 

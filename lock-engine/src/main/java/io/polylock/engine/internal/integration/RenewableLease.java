@@ -11,7 +11,7 @@ public interface RenewableLease extends Lease {
     boolean isRenewed();
 
     /**
-     * Renews the lease on the calling thread. It keeps its options, and is lost afterwards if the store does not have it.
+     * Renews the lease, and waits for the answer. It keeps its options, and is lost afterwards if the store does not have it.
      *
      * @param wait the time in which a failed request is repeated
      * @throws io.polylock.LockBackendException if the store did not answer or refused the request, and the lease is still held

@@ -115,7 +115,7 @@ public final class Candidate implements Leadership {
     }
 
     private void serve(LeaseHandle lease) {
-        Term next = new Term(lease, context.workers());
+        Term next = new Term(lease, context.workers(), context.virtualCallers());
         term = Optional.of(next);
         if (stopped) {
             next.end();
@@ -146,7 +146,7 @@ public final class Candidate implements Leadership {
 
     @Override
     public void close() {
-        stop();
+        context.virtualCallers().run(this::stop);
         awaitEnd(closeGrace);
     }
 

@@ -49,7 +49,7 @@ public final class Candidates {
     }
 
     /** Starts a candidate on a thread of its own. */
-    public synchronized Candidate start(LockName name, LockOptions options, LockAction task) {
+    public Candidate start(LockName name, LockOptions options, LockAction task) {
         Objects.requireNonNull(task, "task");
         options.checkTogether(context.settings());
         if (options.renewal() == LockOptions.Renewal.NONE) {
@@ -59,10 +59,15 @@ public final class Candidates {
         if (options.mode() == LockMode.READ) {
             throw new IllegalArgumentException("a leader cannot share lock '" + name + "'; remove withMode(READ)");
         }
+        Candidate candidate = new Candidate(context, calls, name, options, task, closeGrace);
+        context.virtualCallers().run(() -> add(candidate));
+        return candidate;
+    }
+
+    private synchronized void add(Candidate candidate) {
         if (closed) {
             throw ManagerLifecycle.closedException();
         }
-        Candidate candidate = new Candidate(context, calls, name, options, task, closeGrace);
         threads.execute(() -> {
             try {
                 candidate.run();
@@ -71,7 +76,6 @@ public final class Candidates {
             }
         });
         running.add(candidate);
-        return candidate;
     }
 
     private synchronized void remove(Candidate candidate) {

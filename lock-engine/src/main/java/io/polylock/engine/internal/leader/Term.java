@@ -4,6 +4,7 @@ package io.polylock.engine.internal.leader;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockAction;
 import io.polylock.ReleaseOutcome;
+import io.polylock.engine.internal.concurrent.VirtualCallers;
 import io.polylock.engine.internal.lease.LeaseHandle;
 import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
@@ -18,15 +19,18 @@ final class Term {
 
     private final LeaseHandle lease;
     private final LockClock.Workers workers;
+    private final VirtualCallers callers;
     private final Thread thread = Thread.currentThread();
 
-    @GuardedBy("this")
-    private boolean over;
+    // Read also by virtual threads, which must not enter the monitor.
+    private volatile boolean over;
+    private volatile boolean wasSeenLate;
 
     @GuardedBy("this")
     private LockClock.Scheduled nextCheck = () -> {};
 
-    Term(LeaseHandle lease, LockClock.Workers workers) {
+    Term(LeaseHandle lease, LockClock.Workers workers, VirtualCallers callers) {
+        this.callers = callers;
         this.lease = lease;
         this.workers = workers;
     }
@@ -35,7 +39,7 @@ final class Term {
     void run(LockAction task) {
         boolean started = false;
         try {
-            lease.onLost(_ -> end());
+            lease.onLost(_ -> callers.execute(this::end));
             scheduleCheck();
             if (lasts()) {
                 started = true;
@@ -52,9 +56,18 @@ final class Term {
     }
 
     /** Returns whether the term lasts. After false, it never returns true. */
-    synchronized boolean lasts() {
-        long leftNanos = lease.untilLastThird().toNanos();
-        if (!over && leftNanos <= 0) {
+    boolean lasts() {
+        if (!lease.untilLastThird().isPositive()) {
+            wasSeenLate = true;
+        }
+        if (!over && (wasSeenLate || lease.hasSeenClockStep())) {
+            callers.execute(this::endOrCheckSooner);
+        }
+        return !over && !wasSeenLate;
+    }
+
+    private synchronized void endOrCheckSooner() {
+        if (!over && wasSeenLate) {
             end();
             if (!lease.isLost()) {
                 SafeLog.log(
@@ -62,10 +75,9 @@ final class Term {
                         "the leader of lock '" + lease.lockName()
                                 + "' steps down, because its lease was not renewed in time");
             }
-        } else if (!over && lease.hasSeenClockStep()) {
-            checkAfter(Duration.ofNanos(leftNanos)); // the planned check would come too late
+        } else if (!over) {
+            checkAfter(lease.untilLastThird()); // the planned check would come too late
         }
-        return !over;
     }
 
     private synchronized void scheduleCheck() {

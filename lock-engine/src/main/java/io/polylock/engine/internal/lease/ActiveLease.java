@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 
 /**
  * One lease of a manager, from its grant to its release or loss. It records each answer of the store and each timer in the {@link
- * LeaseState}, and then reports the change outside the monitor of that state. Thread-safe.
+ * LeaseState}, and then reports the change. Thread-safe.
  *
  * <ol>
  *   <li>After the grant, {@link #scheduleExpiry} sets a timer for the end of the validity.
@@ -67,12 +67,14 @@ public final class ActiveLease {
     private final RenewalScheduler renewals;
 
     private final LeaseState state;
+    private final LeaseTimers timers;
+    private final ReleaseState releaseState;
     private final RequestPermit requestPermit;
     private final EngineContext context;
     private final boolean exclusive;
 
-    /** Set when the timer has been told that a step of the wall clock has ended the lease. */
-    private final AtomicBoolean isWallClockLossScheduled = new AtomicBoolean();
+    /** Set when the timer has been told that the holder has found no time left. */
+    private final AtomicBoolean isLossScheduled = new AtomicBoolean();
 
     private volatile LockRequest request;
     private volatile EventPublisher eventPublisher;
@@ -94,7 +96,9 @@ public final class ActiveLease {
         this.handoverSeries = handoverSeries;
         this.releaser = releaser;
 
-        this.state = new LeaseState(context.clock(), grant.validity(), options);
+        this.state = new LeaseState(LeaseTime.granted(context.clock(), grant.validity(), options));
+        this.timers = new LeaseTimers(state);
+        this.releaseState = new ReleaseState(state);
         this.requestPermit = new RequestPermit(context.clock());
         this.context = context;
         this.exclusive = options.isExclusive();
@@ -150,7 +154,7 @@ public final class ActiveLease {
     }
 
     LockRequest renewalRequest(Duration timeLimit) {
-        return request.withTtl(state.renewalTtl()).withAnswerWithin(timeLimit);
+        return request.withTtl(state.time().renewalTtl()).withAnswerWithin(timeLimit);
     }
 
     OptionalLong fencingToken() {
@@ -169,6 +173,18 @@ public final class ActiveLease {
         return state;
     }
 
+    LeaseTime time() {
+        return state.time();
+    }
+
+    LeaseTimers timers() {
+        return timers;
+    }
+
+    public ReleaseState releaseState() {
+        return releaseState;
+    }
+
     EngineContext context() {
         return context;
     }
@@ -181,10 +197,10 @@ public final class ActiveLease {
      */
     Duration remaining() {
         Duration remaining = state.remaining();
-        if (remaining.isZero() && state.wasEndedByWallClock() && !isWallClockLossScheduled.getAndSet(true)) {
-            scheduleExpiry();
+        if (remaining.isZero() && state.phase() == Phase.HELD && !isLossScheduled.getAndSet(true)) {
+            context.virtualCallers().execute(this::scheduleExpiry);
         } else if (!remaining.isZero() && state.noticeClockStep()) {
-            renewals.schedule(this);
+            context.virtualCallers().execute(() -> renewals.schedule(this));
         }
         return remaining;
     }
@@ -201,6 +217,7 @@ public final class ActiveLease {
     /** Continues with other options after the store has renewed the lock for their TTL. */
     void extended(LockOptions options, Validity validity) {
         state.switchOptions(options, validity.startNanos());
+        timers.cancelNextRenewal();
         if (renewed(validity)) {
             scheduleExpiry();
         }
@@ -229,7 +246,7 @@ public final class ActiveLease {
      * any minimum hold.
      */
     private void releaseLostLock() {
-        Duration minHold = state.remainingMinHold();
+        Duration minHold = state.time().remainingMinHold();
         if (minHold.isZero()) {
             context.undoQueue().addGrant(slot, request);
         } else {
@@ -241,7 +258,8 @@ public final class ActiveLease {
 
     /** Starts the timer that reports the loss of the lease at the end of its validity. */
     public void scheduleExpiry() {
-        state.setExpiryCheck(() -> context.timer().after(Duration.ofNanos(state.remainingNanos()), this::checkExpiry));
+        timers.setExpiryCheck(
+                () -> context.timer().after(Duration.ofNanos(state.time().remainingNanos()), this::checkExpiry));
     }
 
     /** Runs on the timer. If a renewal has moved the end of the validity meanwhile, the timer is set for the new end. */
@@ -256,7 +274,7 @@ public final class ActiveLease {
 
     /** Ends the lease, because a renewal did not find it in the store. */
     void notFound(Ownership found) {
-        reportLoss(state.loseAsNotFound(found));
+        reportLoss(releaseState.loseAsNotFound(found));
     }
 
     public void lose(LossCause cause) {
@@ -284,6 +302,7 @@ public final class ActiveLease {
                     isEventPublished = true;
                 }
                 if (!isManagerTold) {
+                    timers.cancelAll();
                     releaser.leaseEnded(this);
                     isManagerTold = true;
                 }
@@ -302,6 +321,12 @@ public final class ActiveLease {
     private void warnOfLoss(LossCause cause) {
         String detail = cause == LossCause.CLOSED ? " (its manager or leadership was closed before its release)" : "";
         context.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause + detail);
+    }
+
+    /** Lets the lease end with its present validity. */
+    void stopRenewal() {
+        state.stopRenewal();
+        context.virtualCallers().execute(timers::cancelUnlessRenewed);
     }
 
     /** Registers a loss action. If the lease is lost already, the action starts at once. */
@@ -324,14 +349,15 @@ public final class ActiveLease {
 
     /** Ends the lease for its holder. If it has expired unnoticed, it counts as lost instead. */
     void end() {
-        loseIfExpired();
         state.end();
+        loseIfExpired();
+        timers.cancelAll();
     }
 
     /** Releases the lease. The lock stays taken until its minimum hold is over. */
     CompletableFuture<ReleaseOutcome> release(RequestSender sender) {
         end();
-        state.postponeRelease().ifPresent(this::releaseAfterMinHold);
+        releaseState.postpone().ifPresent(this::releaseAfterMinHold);
         return releaseNow(sender);
     }
 
@@ -341,7 +367,7 @@ public final class ActiveLease {
      * the expiry.
      */
     private void releaseAfterMinHold(Duration delay) {
-        if (wasExtensionSent || delay.compareTo(state.ttl()) <= 0) {
+        if (wasExtensionSent || delay.compareTo(state.time().ttl()) <= 0) {
             releaser.releaseLater(this, delay);
         }
     }
@@ -358,7 +384,7 @@ public final class ActiveLease {
 
     /** Publishes the event about a release, once for each outcome. */
     public void publishReleased(ReleaseOutcome outcome) {
-        if (state.markPublished(outcome)) {
+        if (releaseState.markPublished(outcome)) {
             eventPublisher.released(slot.lockName(), outcome, state.heldNanos(), id);
         }
     }
@@ -368,6 +394,6 @@ public final class ActiveLease {
      * releasing the same owner token and does not know the next owner.
      */
     public boolean canBeHandedOver() {
-        return state.phase() == Phase.ENDED && state.releaseOutcome().isEmpty();
+        return state.phase() == Phase.ENDED && releaseState.outcome().isEmpty();
     }
 }

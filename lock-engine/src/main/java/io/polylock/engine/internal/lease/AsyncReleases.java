@@ -6,12 +6,15 @@ import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.engine.internal.support.Futures;
+import io.polylock.engine.internal.support.QueueOrder.Age;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Releases leases without blocking the caller. Thread-safe. */
 final class AsyncReleases {
@@ -26,6 +29,27 @@ final class AsyncReleases {
      */
     static CompletableFuture<ReleaseOutcome> start(
             ActiveLease lease, Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
+        EngineContext context = lease.context();
+        return start(
+                lease,
+                () -> release.apply(context.asyncSender()),
+                task -> context.releaseLimiter().execute(lease.slot(), task));
+    }
+
+    /** Does the same for a virtual thread that waits for the outcome. If there is room, the release starts on the calling thread. */
+    static CompletableFuture<ReleaseOutcome> startHere(
+            ActiveLease lease, Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
+        EngineContext context = lease.context();
+        return start(
+                lease,
+                () -> release.apply(context.callerSender()),
+                task -> context.releaseLimiter().executeHere(lease.slot(), () -> Age.FRESH, task));
+    }
+
+    private static CompletableFuture<ReleaseOutcome> start(
+            ActiveLease lease,
+            Supplier<CompletableFuture<ReleaseOutcome>> release,
+            Consumer<Supplier<CompletableFuture<?>>> limiter) {
         lease.end();
         EngineContext context = lease.context();
         CompletableFuture<ReleaseOutcome> outcome = new CompletableFuture<>();
@@ -38,9 +62,9 @@ final class AsyncReleases {
                 giveUp.run();
             }
         });
-        context.releaseLimiter().execute(lease.slot(), () -> {
+        limiter.accept(() -> {
             started.set(true);
-            return Futures.started(() -> release.apply(context.asyncSender()))
+            return Futures.started(release)
                     .exceptionally(_ -> ReleaseOutcome.UNKNOWN)
                     .thenAccept(outcome::complete);
         });

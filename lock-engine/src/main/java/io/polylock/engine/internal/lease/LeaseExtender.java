@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
 
-/** Renews a lease on the calling thread and gives it other options. Thread-safe. */
+/** Renews a lease while its caller waits, and gives it other options. Thread-safe. */
 public final class LeaseExtender {
 
     private final EngineContext context;
@@ -63,7 +63,7 @@ public final class LeaseExtender {
     private boolean tryToProlong(LeaseHandle handle, LockOptions nested) {
         ActiveLease active = handle.activeLease();
         try {
-            active.state()
+            active.time()
                     .optionsForNestedCall(nested)
                     .filter(_ -> handle.isHeld())
                     .ifPresent(options -> {
@@ -71,7 +71,7 @@ public final class LeaseExtender {
                             // The lease outlasts the nested TTL and only lacks renewal, so the call need not wait for
                             // the store.
                             active.state().switchOptions(options, context.nanoTime());
-                            renewalScheduler.schedule(active);
+                            context.virtualCallers().execute(() -> renewalScheduler.schedule(active));
                         } else {
                             renew(active, options, _ -> Long.MAX_VALUE);
                         }
@@ -87,6 +87,10 @@ public final class LeaseExtender {
 
     /** @param longest computes the longest timeout of the request from the remaining time of the lease, both in nanoseconds */
     private void renew(ActiveLease lease, LockOptions options, LongUnaryOperator longest) {
+        context.blockingRequests().run(lease.slot(), () -> renewAndSchedule(lease, options, longest));
+    }
+
+    private void renewAndSchedule(ActiveLease lease, LockOptions options, LongUnaryOperator longest) {
         try {
             renewWithPermit(lease, options, longest);
             renewalScheduler.schedule(lease);
@@ -106,7 +110,7 @@ public final class LeaseExtender {
         }
         try {
             Duration timeLimit =
-                    context.timeLimit(longest.applyAsLong(lease.state().remainingNanos()));
+                    context.timeLimit(longest.applyAsLong(lease.time().remainingNanos()));
             LockRequest request = lease.request().withTtl(options.requestTtl()).withAnswerWithin(timeLimit);
             Validity validity = Validity.startingNow(context.clock(), request.ttl(), context.settings());
             lease.extensionSent(request);

@@ -6,7 +6,9 @@ import io.polylock.LockMode;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.engine.internal.concurrent.CallerLoader;
+import io.polylock.engine.internal.concurrent.VirtualCallers;
 import io.polylock.engine.internal.integration.RenewableLease;
+import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.engine.internal.support.Futures;
 import java.time.Duration;
 import java.util.Objects;
@@ -15,6 +17,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The lease object of the application. The engine keeps only a weak reference to it, so that it notices when the
@@ -84,17 +87,17 @@ public final class LeaseHandle implements RenewableLease {
 
     /** The time until a third of the TTL is left of the validity. Zero or less if that is over or the lease is not held. */
     public Duration untilLastThird() {
-        return isHeld() ? lease.state().untilLastThird() : Duration.ZERO;
+        return isHeld() ? lease.time().untilLastThird() : Duration.ZERO;
     }
 
     /** Returns whether a step of the wall clock has shortened the lease since its last renewal. */
     public boolean hasSeenClockStep() {
-        return lease.state().hasSeenClockStep();
+        return lease.time().hasSeenClockStep();
     }
 
     /** Ends the lease and its renewals while its holder may still work. The store keeps the lock until the TTL ends. */
     public void leaveToTtl() {
-        lease.lose(LossCause.CLOSED);
+        callers().run(() -> lease.lose(LossCause.CLOSED));
     }
 
     ActiveLease activeLease() {
@@ -115,7 +118,7 @@ public final class LeaseHandle implements RenewableLease {
      * lease after a step of that clock.
      */
     public boolean isLost() {
-        return lease.state().phase() != LeaseState.Phase.HELD || lease.state().remainingNanos() <= 0;
+        return !lease.state().lasts();
     }
 
     /**
@@ -131,13 +134,15 @@ public final class LeaseHandle implements RenewableLease {
 
     /** The exception for a lease that is not held. */
     public LeaseLostException loss() {
-        lease.loseIfExpired(); // The timer may not have found the cause yet.
-        return new LeaseLostException(lockName(), lossCause().orElse(LossCause.EXPIRED));
+        callers().execute(lease::loseIfExpired); // The timer may not have found the cause yet.
+        Optional<LossCause> cause = lossCause()
+                .or(() -> lease.isEnded() ? Optional.empty() : lease.time().causeIfExpired());
+        return new LeaseLostException(lockName(), cause.orElse(LossCause.EXPIRED));
     }
 
     @Override
     public boolean isRenewed() {
-        return lease.state().isRenewed();
+        return lease.time().isRenewed();
     }
 
     @Override
@@ -147,12 +152,12 @@ public final class LeaseHandle implements RenewableLease {
 
     /** Lets the lease end with its present validity. */
     public void stopRenewal() {
-        lease.state().stopRenewal();
+        lease.stopRenewal();
     }
 
     @Override
     public ReleaseOutcome release() {
-        return Futures.resultOf(lease.release(lease.context().blockingSender()));
+        return releaseAndAwait(lease::release);
     }
 
     @Override
@@ -165,19 +170,37 @@ public final class LeaseHandle implements RenewableLease {
 
     /** Ends the lease, and releases it on a thread of the manager. The future completes on a thread that must not block. */
     public CompletableFuture<ReleaseOutcome> startRelease() {
-        return AsyncReleases.start(lease, lease::release);
+        return start(lease::release);
     }
 
     /** Like {@link #startRelease}, for a lease that the application never got. No work has run, so the minimum hold is ignored. */
     public CompletableFuture<ReleaseOutcome> startReleaseOfUnused() {
-        return AsyncReleases.start(lease, lease::releaseNow);
+        return start(lease::releaseNow);
     }
 
     /**
      * Releases a lease that the application never got. Does not keep its lock for the minimum hold, because no work ran.
      */
     public ReleaseOutcome releaseUnused() {
-        return Futures.resultOf(lease.releaseNow(lease.context().blockingSender()));
+        return releaseAndAwait(lease::releaseNow);
+    }
+
+    private ReleaseOutcome releaseAndAwait(Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
+        if (!callers().mustHandOff()) {
+            return Futures.resultOf(release.apply(lease.context().blockingSender()));
+        }
+        lease.state().end();
+        return callers().await(() -> AsyncReleases.startHere(lease, release));
+    }
+
+    private CompletableFuture<ReleaseOutcome> start(
+            Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
+        lease.state().end();
+        return callers().start(() -> AsyncReleases.start(lease, release));
+    }
+
+    private VirtualCallers callers() {
+        return lease.context().virtualCallers();
     }
 
     @Override

@@ -60,13 +60,13 @@ final class LeaseRenewer {
     }
 
     long intervalNanos(ActiveLease lease) {
-        return lease.state().ttl().toNanos() / context.settings().renewal().perTtl();
+        return lease.time().ttl().toNanos() / context.settings().renewal().perTtl();
     }
 
     /** The usual timeout of a renewal. It is a part of the TTL, so that there is time to repeat a lost request. */
     long timeLimitNanos(ActiveLease lease) {
         return Math.min(
-                lease.state().remainingNanos(),
+                lease.time().remainingNanos(),
                 Math.min(intervalNanos(lease), context.answerWithin().toNanos()));
     }
 
@@ -75,7 +75,7 @@ final class LeaseRenewer {
      * attempt needs time after it.
      */
     long longTimeLimitNanos(ActiveLease lease) {
-        long remaining = lease.state().remainingNanos();
+        long remaining = lease.time().remainingNanos();
         long usual = context.answerWithin().toNanos();
         return Math.min(remaining - Math.min(remaining / 4, 2 * usual), LONG_PER_USUAL * usual);
     }
@@ -91,12 +91,11 @@ final class LeaseRenewer {
         }
     }
 
-    /** Renews a lease on the calling thread, and repeats a failed request until the wait or the lease ends. */
+    /** Renews a lease while its caller waits, and repeats a failed request until the wait or the lease ends. */
     void renewNow(ActiveLease lease, Duration wait) throws InterruptedException {
         long start = context.nanoTime();
         while (true) {
-            Optional<LockBackendException> failure =
-                    renew(List.of(lease), TimeLimit.USUAL).failure();
+            Optional<LockBackendException> failure = renewOnce(lease);
             if (failure.isEmpty() || lease.remaining().isZero()) {
                 return;
             }
@@ -109,6 +108,17 @@ final class LeaseRenewer {
                     used.plus(context.settings().polling().first()),
                     context.settings().polling().max());
             context.clock().newPause().await(Durations.min(pause, wait.minus(used)));
+        }
+    }
+
+    private Optional<LockBackendException> renewOnce(ActiveLease lease) {
+        try {
+            return context.blockingRequests()
+                    .get(
+                            lease.slot(),
+                            () -> renew(List.of(lease), TimeLimit.USUAL).failure());
+        } catch (LockBackendException notSent) {
+            return Optional.of(notSent);
         }
     }
 

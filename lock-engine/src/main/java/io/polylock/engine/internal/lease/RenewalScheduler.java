@@ -147,7 +147,7 @@ public final class RenewalScheduler {
         long interval = leaseRenewer.intervalNanos(lease);
         long roundingStep = Math.max(1, (long)
                 (Long.highestOneBit(interval) * context.settings().renewal().jitter()));
-        long latest = lease.state().validityStartNanos() + (lease.state().hasSeenClockStep() ? 0 : interval);
+        long latest = lease.time().validity().startNanos() + (lease.time().hasSeenClockStep() ? 0 : interval);
         return latest - Math.floorMod(latest - roundingOffset, roundingStep);
     }
 
@@ -156,7 +156,7 @@ public final class RenewalScheduler {
     }
 
     private void scheduleIn(ActiveLease lease, BatchKey key) {
-        lease.state().setNextRenewal(() -> addToBatch(lease, key));
+        lease.timers().setNextRenewal(() -> addToBatch(lease, key));
     }
 
     private synchronized LockClock.Scheduled addToBatch(ActiveLease lease, BatchKey key) {
@@ -277,7 +277,7 @@ public final class RenewalScheduler {
     }
 
     private void stopRenewingAbandoned(ActiveLease lease) {
-        lease.state().cancelNextRenewal();
+        lease.timers().cancelNextRenewal();
         String message = "the lease on lock '" + lease.slot().lockName() + "' is not renewed any more, because the"
                 + " application has no reference to it; close every lease, and unlock a Lock before its thread ends;"
                 + " to hold a lock for ever, keep its lease in a field, or use DistributedLock.lead";
@@ -331,11 +331,11 @@ public final class RenewalScheduler {
     }
 
     private long patienceInQueueNanos(ActiveLease lease) {
-        return Math.min(lease.state().remainingNanos() / 2, leaseRenewer.longTimeLimitNanos(lease));
+        return Math.min(lease.time().remainingNanos() / 2, leaseRenewer.longTimeLimitNanos(lease));
     }
 
     private long patienceForAnswerNanos(ActiveLease lease) {
-        return Math.min(leaseRenewer.timeLimitNanos(lease), lease.state().remainingNanos() / 3);
+        return Math.min(leaseRenewer.timeLimitNanos(lease), lease.time().remainingNanos() / 3);
     }
 
     /** Schedules failed renewals again. A lease that another request has renewed meanwhile keeps its regular interval. */
@@ -361,7 +361,7 @@ public final class RenewalScheduler {
         EngineSettings.Renewal settings = context.settings().renewal();
         for (ActiveLease lease : leases) {
             Duration delay =
-                    Durations.min(lease.state().ttl().dividedBy(settings.retriesPerTtl()), settings.maxRetryDelay());
+                    Durations.min(lease.time().ttl().dividedBy(settings.retriesPerTtl()), settings.maxRetryDelay());
             scheduleIn(lease, batchKey(lease, now + delay.toNanos(), maxBatch));
         }
     }

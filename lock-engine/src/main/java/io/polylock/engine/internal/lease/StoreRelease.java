@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 
 /**
  * One attempt to free the lock of an ended lease in the store. It waits for the {@link RequestPermit}, sends the release, and
- * records the outcome in the {@link LeaseState}. If the permit or the answer does not come in time, the outcome is unknown, and an
+ * records the outcome in the {@link ReleaseState}. If the permit or the answer does not come in time, the outcome is unknown, and an
  * undo repeats the release in the background.
  */
 final class StoreRelease {
@@ -55,11 +55,14 @@ final class StoreRelease {
 
     private CompletableFuture<ReleaseOutcome> unlessOutcomeIsKnown(
             Supplier<CompletableFuture<ReleaseOutcome>> release) {
-        return state.knownOutcome().map(CompletableFuture::completedFuture).orElseGet(release);
+        return lease.releaseState()
+                .knownOutcome()
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(release);
     }
 
     private CompletableFuture<ReleaseOutcome> send() {
-        boolean isValid = state.lossCause().isEmpty() && state.remainingNanos() > 0;
+        boolean isValid = state.lossCause().isEmpty() && state.time().remainingNanos() > 0;
         // If the client sends the request twice, the first one frees the lock and the second one does not find it. The
         // answer "not held" for a valid lease is then no proof of a loss.
         boolean mayBeSecondAnswer =
@@ -71,10 +74,10 @@ final class StoreRelease {
                         return failed(failure);
                     }
                     if (found != Ownership.HELD && mayBeSecondAnswer) {
-                        return state.releaseUnknown().orElse(ReleaseOutcome.UNKNOWN);
+                        return lease.releaseState().unanswered().orElse(ReleaseOutcome.UNKNOWN);
                     }
                     context.warnings().answered();
-                    return state.releaseAnswered(found);
+                    return lease.releaseState().answered(found);
                 });
     }
 
@@ -87,7 +90,7 @@ final class StoreRelease {
     }
 
     private ReleaseOutcome continueInBackground() {
-        Optional<ReleaseOutcome> known = state.releaseUnknown();
+        Optional<ReleaseOutcome> known = lease.releaseState().unanswered();
         if (known.isEmpty()) {
             context.undoQueue().addGrant(lease.slot(), lease.request());
         }

@@ -81,7 +81,7 @@ public final class LeaseReleaser implements ActiveLease.Releaser {
     @Override
     public void leaseEnded(ActiveLease lease) {
         // Comes first, because a closing manager may end as soon as it has no lease.
-        Optional<Duration> leftToOthers = lease.state().releaseOutcome().equals(Optional.of(ReleaseOutcome.RELEASED))
+        Optional<Duration> leftToOthers = lease.releaseState().outcome().equals(Optional.of(ReleaseOutcome.RELEASED))
                 ? followUp(lease)
                 : Optional.empty();
         lifecycle.leaseEnded(lease);

@@ -43,8 +43,12 @@ public final class ManagerLifecycle {
     private final AtomicInteger trackedRequests = new AtomicInteger();
     private final AtomicLong trackedAnswers = new AtomicLong();
 
-    @GuardedBy("this")
-    private boolean closing;
+    /** The calls of {@code acquireAll}, which hold locks between their waits. */
+    private final AtomicInteger callsWithSeveralLocks = new AtomicInteger();
+
+    // Written inside the monitor, and read also by virtual threads, which must not enter it.
+    private volatile int runningCalls;
+    private volatile boolean closing;
 
     public ManagerLifecycle(LockClock clock, int maxCalls) {
         this.maxCalls = maxCalls;
@@ -60,11 +64,12 @@ public final class ManagerLifecycle {
     public synchronized void callStarted(Object call, Runnable onClose) {
         requireOpen();
         calls.put(call, onClose);
+        runningCalls = calls.size();
     }
 
     /** Throws {@link LockBackendException} if too many calls wait already. */
     public void requireRoom(LockName name) {
-        if (runningCalls() >= maxCalls) {
+        if (runningCalls >= maxCalls) {
             throw new LockBackendException(
                     LockBackendException.Outcome.NOT_APPLIED,
                     "lock '" + name + "' was not requested, because " + maxCalls
@@ -72,12 +77,24 @@ public final class ManagerLifecycle {
         }
     }
 
-    private synchronized int runningCalls() {
-        return calls.size();
+    /**
+     * Makes a closing manager wait until a call has released the locks that it has so far.
+     *
+     * @throws IllegalStateException if the manager is closed
+     */
+    public synchronized void severalLocksStarted() {
+        requireOpen();
+        callsWithSeveralLocks.incrementAndGet();
+    }
+
+    public void severalLocksEnded() {
+        callsWithSeveralLocks.decrementAndGet();
+        closerPause.wake();
     }
 
     public synchronized void callEnded(Object call) {
         calls.remove(call);
+        runningCalls = calls.size();
         closerPause.wake();
     }
 
@@ -91,7 +108,7 @@ public final class ManagerLifecycle {
         });
     }
 
-    public synchronized void requireOpen() {
+    public void requireOpen() {
         if (closing) {
             throw closedException();
         }
@@ -140,7 +157,9 @@ public final class ManagerLifecycle {
     }
 
     private synchronized boolean isIdle() {
-        return calls.isEmpty() && leases.stream().noneMatch(ActiveLease::isEnded);
+        return calls.isEmpty()
+                && callsWithSeveralLocks.get() == 0
+                && leases.stream().noneMatch(ActiveLease::isEnded);
     }
 
     /** Waits for the requests of {@link #track}. Returns true if some are left although others have been answered meanwhile. */

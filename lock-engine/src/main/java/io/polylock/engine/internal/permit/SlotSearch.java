@@ -89,15 +89,6 @@ public final class SlotSearch {
         this.next = randomUntriedSlot();
     }
 
-    /** Runs the whole search with a sender that blocks. */
-    public AttemptResult run() throws InterruptedException {
-        Optional<AttemptResult> result = advance();
-        while (result.isEmpty()) {
-            result = advance();
-        }
-        return result.get();
-    }
-
     /** Sends the next request unless one is pending, and takes its answer if that has arrived. Returns empty until the search is over. */
     public Optional<AttemptResult> advance() throws InterruptedException {
         if (pending.isEmpty()) {

@@ -9,12 +9,14 @@ import io.polylock.engine.internal.lease.HandoverSeries;
 import io.polylock.engine.internal.queue.Waiter.State;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
+import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * The waiters of one manager for one lock, in the order in which their calls began. Only the first one asks the store, so that many
@@ -79,7 +81,7 @@ public final class WaitQueue {
     void add(Waiter waiter, long now) {
         boolean passesOthers = waiters.higher(waiter) != null;
         if (passesOthers) {
-            waiters.stream().takeWhile(other -> keepsItsPlace(other, now)).forEach(waiter::stayBehind);
+            front().takeWhile(other -> keepsItsPlace(other, now)).forEach(waiter::stayBehind);
         }
         waiters.add(waiter);
         overload.joined(waiter);
@@ -147,7 +149,12 @@ public final class WaitQueue {
 
     /** Returns the first waiter whose deadline has not passed. Earlier ones may already have decided to leave. */
     private Optional<Waiter> firstInTime(long now) {
-        return waiters.stream().filter(waiter -> waiter.remainingNanos(now) > 0).findFirst();
+        return front().filter(waiter -> waiter.remainingNanos(now) > 0).findFirst();
+    }
+
+    /** As many waiters as can be served at a time. Any number may be timing out, so a search through all would make a rush quadratic. */
+    private Stream<Waiter> front() {
+        return waiters.stream().limit(ReadLeases.MAX_READERS + 1);
     }
 
     private boolean isWriterFirst() {

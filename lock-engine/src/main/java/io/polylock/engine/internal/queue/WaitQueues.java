@@ -328,7 +328,7 @@ public final class WaitQueues {
     public void leaseEnded(ActiveLease lease, Optional<Duration> leftToOthers) {
         Effects effects = lease.slot().isRead()
                 ? readerEnded(lease)
-                : writerEnded(lease, lease.state().releaseOutcome(), leftToOthers);
+                : writerEnded(lease, lease.releaseState().outcome(), leftToOthers);
         effects.run();
     }
 

@@ -2,6 +2,7 @@
 package io.polylock.engine.internal.request;
 
 import io.polylock.engine.internal.common.Slot;
+import io.polylock.engine.internal.concurrent.VirtualCallers;
 import io.polylock.engine.internal.support.Futures;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
@@ -10,24 +11,47 @@ import io.polylock.spi.Ownership;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Sends requests, with or without blocking the calling thread. The engine has one path for both, because a blocking sender returns
- * futures that are complete. Thread-safe.
+ * Sends requests, with or without blocking the calling thread. The engine has one path for both, because a sender that has blocked returns
+ * a future that is complete. Thread-safe.
  */
 public final class RequestSender {
 
+    /** Below this number of requests in flight, a thread that waits for the answer is cheaper than three further thread switches. */
+    private static final int FEW_REQUESTS = 4;
+
     private final Store store;
     private final Optional<ServerLimiters> requestThreads;
+    private final Optional<VirtualCallers> callers;
+    private final AtomicInteger inFlight = new AtomicInteger();
 
-    /**
-     * @param requestThreads present if the sender does not block; they run the requests that the backend has only in a blocking form
-     */
-    public RequestSender(Store store, Optional<ServerLimiters> requestThreads) {
+    private RequestSender(Store store, Optional<ServerLimiters> requestThreads, Optional<VirtualCallers> callers) {
         this.store = store;
         this.requestThreads = requestThreads;
+        this.callers = callers;
+    }
+
+    /** A sender that sends on the calling thread. */
+    public static RequestSender blocking(Store store) {
+        return new RequestSender(store, Optional.empty(), Optional.empty());
+    }
+
+    /**
+     * A sender that never blocks.
+     *
+     * @param requestThreads run the requests that the backend has only in a blocking form
+     */
+    public static RequestSender nonBlocking(Store store, ServerLimiters requestThreads) {
+        return new RequestSender(store, Optional.of(requestThreads), Optional.empty());
+    }
+
+    /** A sender for the calls of virtual threads. While these are few, the thread that has started a call sends its request itself. */
+    public RequestSender forCallsOf(VirtualCallers virtualCallers) {
+        return new RequestSender(store, requestThreads, Optional.of(virtualCallers));
     }
 
     public Store store() {
@@ -46,15 +70,29 @@ public final class RequestSender {
     private <T> CompletableFuture<T> send(
             Slot slot, Function<AsyncRequests, CompletionStage<T>> nonBlocking, Supplier<T> blocking) {
         Optional<AsyncRequests> async = store.asyncRequests();
-        return requestThreads.isPresent() && async.isPresent()
-                ? Futures.started(() -> nonBlocking.apply(async.get()))
+        return async.isPresent()
+                ? hereOrElse(blocking, _ -> Futures.started(() -> nonBlocking.apply(async.get())))
                 : call(slot, blocking);
     }
 
     /** Runs work that may wait for the server of a slot. */
     public <T> CompletableFuture<T> call(Slot slot, Supplier<T> work) {
-        return requestThreads.isPresent()
-                ? requestThreads.get().submit(slot, () -> Futures.of(work))
-                : Futures.of(work);
+        return hereOrElse(work, threads -> threads.submit(slot, () -> Futures.of(work)));
+    }
+
+    private <T> CompletableFuture<T> hereOrElse(
+            Supplier<T> blocking, Function<ServerLimiters, CompletableFuture<T>> nonBlocking) {
+        if (requestThreads.isEmpty()) {
+            return Futures.of(blocking);
+        }
+        if (callers.isEmpty()) {
+            return nonBlocking.apply(requestThreads.get());
+        }
+        boolean mayBlock = inFlight.get() < FEW_REQUESTS && callers.get().leaveQueue();
+        inFlight.incrementAndGet();
+        CompletableFuture<T> answer =
+                mayBlock ? Futures.of(blocking) : Futures.started(() -> nonBlocking.apply(requestThreads.get()));
+        CompletableFuture<T> _ = answer.whenComplete((_, _) -> inFlight.decrementAndGet());
+        return answer;
     }
 }

@@ -66,16 +66,25 @@ public final class ServerLimiters {
      */
     public void execute(Slot slot, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
         RequestLimiter first = limiterOf(slot);
-        first.execute(slot.lockName(), age, () -> {
-            // The lock may have moved meanwhile, or its server was not known. Its undo would need room on the present
-            // server.
-            RequestLimiter present = limiterOf(slot);
-            if (present.equals(first)) {
-                return task.get();
-            }
-            present.execute(slot.lockName(), age, task);
-            return CompletableFuture.completedFuture(true);
-        });
+        first.execute(slot.lockName(), age, () -> startOrMove(slot, first, age, task));
+    }
+
+    /** Does the same, but starts the task on the calling thread if there is room and no other task waits. */
+    public void executeHere(Slot slot, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
+        RequestLimiter first = limiterOf(slot);
+        first.executeHere(slot.lockName(), age, () -> startOrMove(slot, first, age, task));
+    }
+
+    private CompletableFuture<?> startOrMove(
+            Slot slot, RequestLimiter first, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
+        // The lock may have moved meanwhile, or its server was not known. Its undo would need room on the present
+        // server.
+        RequestLimiter present = limiterOf(slot);
+        if (present.equals(first)) {
+            return task.get();
+        }
+        present.execute(slot.lockName(), age, task);
+        return CompletableFuture.completedFuture(true);
     }
 
     /** Does the same as {@link #execute}, and returns the result of the task. */
@@ -89,26 +98,32 @@ public final class ServerLimiters {
         return started.thenCompose(result -> result);
     }
 
-    /**
-     * Runs requests of the calling thread in places that are free now.
-     *
-     * @param requests gets the slots before the first one that would get more than half of the free places
-     */
-    public <T> T runInFreePlaces(List<Slot> slots, Function<List<Slot>, T> requests) {
-        List<RequestLimiter> taken = new ArrayList<>();
-        try {
-            for (Slot slot : slots) {
-                RequestLimiter limiter = limiterOf(slot);
-                if (!limiter.tryEnter(taken.size())) {
-                    break;
-                }
-                taken.add(limiter);
-            }
-            return requests.apply(slots.subList(0, taken.size()));
-        } finally {
-            taken.forEach(RequestLimiter::giveBack);
-            taken.stream().distinct().forEach(RequestLimiter::startWaiting);
+    /** Places that a caller has taken for requests of its own. */
+    public record Places(List<RequestLimiter> limiters) {
+
+        public int count() {
+            return limiters.size();
         }
+
+        /** Must be called once. */
+        public void giveBack() {
+            limiters.forEach(RequestLimiter::giveBack);
+            limiters.stream().distinct().forEach(RequestLimiter::startWaiting);
+        }
+    }
+
+    /** Takes places that are free now, for the slots before the first one that would get more than half of them. */
+    public Places takeFreePlaces(List<Slot> slots) {
+        List<RequestLimiter> limitersOfSlots =
+                slots.stream().map(this::limiterOf).toList();
+        Places places = new Places(new ArrayList<>(slots.size()));
+        for (RequestLimiter limiter : limitersOfSlots) {
+            if (!limiter.tryEnter(places.count())) {
+                break;
+            }
+            places.limiters.add(limiter);
+        }
+        return places;
     }
 
     /** The number of locks whose requests wait for a place at a server. */

@@ -29,6 +29,12 @@ public final class Futures {
     /** Starts work on this thread. The future also fails if the start throws. */
     public static <T> CompletableFuture<T> started(Supplier<? extends CompletionStage<T>> start) {
         CompletableFuture<T> result = new CompletableFuture<>();
+        startInto(result, start);
+        return result;
+    }
+
+    /** Does the same, and completes the given future. */
+    public static <T> void startInto(CompletableFuture<T> result, Supplier<? extends CompletionStage<T>> start) {
         try {
             CompletionStage<T> _ = start.get().whenComplete((value, failure) -> {
                 if (failure == null) {
@@ -40,7 +46,6 @@ public final class Futures {
         } catch (Throwable e) { // Code in another JVM language may also throw checked exceptions.
             result.completeExceptionally(e);
         }
-        return result;
     }
 
     /** Returns the value of a complete future, or throws the exception of its work. */
@@ -54,6 +59,16 @@ public final class Futures {
             }
             throw cause instanceof RuntimeException unchecked ? unchecked : e;
         }
+    }
+
+    /** Does the same for work that an interrupt can end. The exception then replaces the interrupt flag. */
+    public static <T> T resultOrInterrupt(CompletableFuture<T> complete) throws InterruptedException {
+        if (complete.state() == CompletableFuture.State.FAILED
+                && complete.exceptionNow() instanceof InterruptedException interrupt) {
+            var _ = Thread.interrupted();
+            throw interrupt;
+        }
+        return resultOf(complete);
     }
 
     /**

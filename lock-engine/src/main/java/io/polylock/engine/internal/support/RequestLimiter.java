@@ -71,6 +71,27 @@ public final class RequestLimiter {
         startWaiting();
     }
 
+    /** Does the same, but starts the task on the calling thread if there is room and no other task waits. */
+    public void executeHere(LockName lock, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
+        takeIfFirst(lock, age, task).ifPresentOrElse(this::run, () -> execute(lock, age, task));
+    }
+
+    private synchronized Optional<Task> takeIfFirst(
+            LockName lock, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
+        int free = turns.isEmpty() ? limit.getAsInt() - running : 0;
+        if (free <= 0) {
+            return Optional.empty();
+        }
+        Share share = shares.computeIfAbsent(lock, Share::new);
+        if (share.running >= free) {
+            return Optional.empty();
+        }
+        Optional<Task> first = Optional.of(new Task(share, age, task));
+        running++;
+        share.running++;
+        return first;
+    }
+
     private synchronized void add(LockName lock, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
         Share share = shares.computeIfAbsent(lock, Share::new);
         if (share.waiting.isEmpty()) {
