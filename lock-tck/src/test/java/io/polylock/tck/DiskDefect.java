@@ -22,7 +22,10 @@ enum DiskDefect {
     DEFAULT_CHARSET("encodes names with the default charset"),
     OWNER_BY_CONFIGURATION("uses the same owner token for clients with the same configuration"),
     KEEPS_ALIVE("starts a thread that is not a daemon"),
-    FREES_AT_EXIT("releases its locks in a shutdown hook");
+    FREES_AT_EXIT("releases its locks in a shutdown hook"),
+    VIRTUAL_RENEWALS("sends its renewals on a virtual thread"),
+    VIRTUAL_RELEASES("sends its releases on a virtual thread"),
+    VIRTUAL_HOUSEKEEPING("shares the lock of its renewals with a virtual thread");
 
     final String description;
 

@@ -32,7 +32,8 @@ public final class DiskLockBackendFactory implements LockBackendFactory {
         AtomicLong stallNanos = new AtomicLong(
                 Duration.parse(url.options().getOrDefault("stall", "PT0S")).toNanos());
         long origin = Long.parseLong(url.options().getOrDefault("origin", "0"));
-        return new DelegatingBackend(new DiskLockBackend(Path.of(url.path()), defect, origin)) {
+        LockBackend disk = new DiskLockBackend(Path.of(url.path()), defect, origin);
+        return new DelegatingBackend(VirtualThreadDefects.add(defect, disk)) {
             @Override
             public Acquisition tryAcquire(LockRequest request) {
                 Acquisition answer = super.tryAcquire(request);

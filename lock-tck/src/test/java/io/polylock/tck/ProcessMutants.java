@@ -12,10 +12,13 @@ final class ProcessMutants {
 
     static List<Mutant> all() {
         return List.of(
-                // the first three take longest
+                // the first four take longest
                 ofDisk("P01", DiskDefect.NO_EXPIRY, "PRO-1"),
                 ofDisk("P06", DiskDefect.CHECK_THEN_ACT, "PRO-3"),
                 ofDisk("P09", DiskDefect.KEEPS_ALIVE, "PRO-5"),
+                ofDisk("P22", DiskDefect.VIRTUAL_RELEASES, "PRO-8"),
+                ofDisk("P23", DiskDefect.VIRTUAL_RENEWALS, "PRO-8"),
+                ofDisk("P24", DiskDefect.VIRTUAL_HOUSEKEEPING, "PRO-8"),
                 ofDisk("P02", DiskDefect.SHORT_TTL, "PRO-1"),
                 ofDisk("P03", DiskDefect.DIES_WITH_HOLDER, "PRO-1"),
                 ofDisk("P04", DiskDefect.TOKENS_FROM_ONE, "PRO-1"),

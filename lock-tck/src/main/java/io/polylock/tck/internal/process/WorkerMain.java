@@ -64,6 +64,10 @@ public final class WorkerMain {
         RELEASE,
         /** {@code name millis grants file}: acquires the lock this many times, and increments the number in the file each time. */
         INCREMENT,
+        /** {@code prefix millis}: starts a {@link BusyCarrier} with this TTL, and answers with the locks that must stay taken. */
+        OCCUPY,
+        /** Frees the carrier, and answers with a {@link CarrierReport}. */
+        VACATE,
         /** Returns from the main method without closing the manager. */
         RETURN
     }
@@ -86,6 +90,7 @@ public final class WorkerMain {
     private final LockManager locks;
     private final PrintStream out;
     private Optional<HeldLease> current = Optional.empty();
+    private Optional<BusyCarrier> carrier = Optional.empty();
 
     private WorkerMain(LockManager locks, PrintStream out) {
         this.locks = locks;
@@ -138,6 +143,8 @@ public final class WorkerMain {
             case REPORT -> answer(current.orElseThrow().report().line());
             case RELEASE -> answer(current.orElseThrow().release());
             case INCREMENT -> increment(lock(words), Integer.parseInt(words[3]), Path.of(words[4]));
+            case OCCUPY -> occupy(words[1], Duration.ofMillis(Long.parseLong(words[2])));
+            case VACATE -> answer(carrier.orElseThrow().vacate().line());
             case RETURN -> {
                 return false;
             }
@@ -188,6 +195,12 @@ public final class WorkerMain {
             held.release();
             answer(held.report().line());
         }
+    }
+
+    private void occupy(String prefix, Duration ttl) throws Exception {
+        BusyCarrier busy = BusyCarrier.occupy(locks, prefix, ttl);
+        carrier = Optional.of(busy);
+        answer(String.join(" ", busy.heldLocks()));
     }
 
     /** Returns the content of a file with this number. */

@@ -9,7 +9,7 @@ import java.util.concurrent.locks.LockSupport;
  * Measures how long the threads of this JVM wait for a processor, so that a rule does not blame the backend for a busy machine. A
  * thread sleeps for 5 ms again and again; the time by which it wakes too late is the time for which it waited. Thread-safe.
  */
-final class StallDetector implements AutoCloseable {
+public final class StallDetector implements AutoCloseable {
 
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -31,7 +31,7 @@ final class StallDetector implements AutoCloseable {
 
     private StallDetector() {}
 
-    static StallDetector start() {
+    public static StallDetector start() {
         StallDetector stallDetector = new StallDetector();
         stallDetector.thread.setDaemon(true);
         stallDetector.thread.start();
@@ -48,7 +48,7 @@ final class StallDetector implements AutoCloseable {
     }
 
     /** Returns the sum of all delays of 50 ms or more, including that of the present sleep. */
-    Duration stalled() {
+    public Duration stalled() {
         return Duration.ofNanos(stalls.until(System.nanoTime()).sumNanos());
     }
 

@@ -16,6 +16,7 @@ import io.polylock.tck.history.Hold;
 import io.polylock.tck.internal.fixture.ProcessRule;
 import io.polylock.tck.internal.fixture.RuleGroup;
 import io.polylock.tck.internal.fixture.SaturatesStore;
+import io.polylock.tck.internal.process.CarrierReport;
 import io.polylock.tck.internal.process.LeaseReport;
 import io.polylock.tck.internal.process.WorkerMain;
 import io.polylock.tck.internal.process.WorkerMain.Command;
@@ -346,6 +347,65 @@ public abstract class ProcessRules extends RuleGroup {
             history.add(process.currentReport(ANSWER_TIMEOUT).hold());
         }
         assertNoFindings(history);
+    }
+
+    @Test
+    @DisplayName(
+            "PRO-8 MUST NOT let a thread that renews, times, undoes or reports a loss wait for something that a virtual thread owns or stands in line for: while no virtual thread can run, leases stay held, losses are reported, and platform threads acquire and release locks")
+    void pro8_aBusyCarrierStopsNoRenewal() {
+        WorkerProcess worker = environment().workerProcessWithOneCarrier();
+        LockBackend backend = environment().backend();
+        Duration ttl = time().scaled(Duration.ofSeconds(2));
+
+        worker.send(Command.OCCUPY, environment().newLockName(), ttl.toMillis());
+        List<String> held =
+                List.of(worker.answer(ANSWER_TIMEOUT.multipliedBy(2)).split(" "));
+        Watch watch = watch(backend, held, ttl.plus(ttl.dividedBy(4)));
+        worker.send(Command.VACATE);
+        CarrierReport report = CarrierReport.parse(worker.answer(ANSWER_TIMEOUT));
+
+        List<String> problems = new ArrayList<>();
+        if (watch.free() > 0) {
+            problems.add("another process got " + watch.free() + " of " + held.size() + " held locks");
+        }
+        if (!report.problems().isEmpty()) {
+            problems.add(report.problems());
+        }
+        // The computation itself makes the machine busy, so only a delay that matters for this TTL excuses a problem.
+        Duration delay = report.stalled().plus(watch.slowestRequests());
+        if (!problems.isEmpty() && delay.compareTo(ttl.dividedBy(6)) >= 0) {
+            throw new TooLateException("the process or the store stood still for " + TestTime.millis(delay) + ", and "
+                    + problems.getFirst());
+        }
+        assertTrue(
+                problems.isEmpty(),
+                () -> "while a virtual thread kept the only carrier of a process for longer than the TTL of "
+                        + TestTime.millis(ttl) + ", " + String.join("; ", problems)
+                        + ". Requests and timers must not run on virtual threads, or share a lock or a pool with them");
+    }
+
+    /**
+     * What this JVM saw of the locks of another process.
+     *
+     * @param free the number of these locks that it got at the end
+     * @param slowestRequests the longest time that the store needed to grant and release a new lock
+     */
+    private record Watch(long free, Duration slowestRequests) {}
+
+    /** Measures the speed of the store for a while, and then asks for the locks. A lock that has expired meanwhile is still free then. */
+    private Watch watch(LockBackend backend, List<String> names, Duration length) {
+        long start = time().nanos();
+        long slowestNanos = 0;
+        while (time().since(start).compareTo(length) < 0) {
+            long sent = time().nanos();
+            assertTrue(environment().isFree(backend, environment().newLockName()), "a new lock was not granted");
+            slowestNanos = Math.max(slowestNanos, time().nanos() - sent);
+            time().elapse(Duration.ofMillis(50));
+        }
+        long free = names.stream()
+                .filter(name -> environment().isFree(backend, name))
+                .count();
+        return new Watch(free, Duration.ofNanos(slowestNanos));
     }
 
     private static Hold assertGrantedTo(WorkerProcess worker, String name) {
