@@ -115,7 +115,7 @@ public interface DistributedLock {
      * meantime is released.
      *
      * <p>A stage without the suffix {@code Async} runs on a thread of the manager, with the context class loader of
-     * the caller. It should not block, because the manager has few threads for the futures of all locks. Futures that are
+     * the caller. It may block: while all platform threads for stages are busy, further stages run on virtual threads. Futures that are
      * not completed when the manager closes are completed on new threads.
      *
      * @param wait the longest time to wait: not negative; zero means one attempt
@@ -245,7 +245,7 @@ public interface DistributedLock {
      * already continues, and keeps the lock until its stage has completed; {@link #withMaxHold} limits that.
      *
      * @param wait the longest time to wait: not negative; zero means one attempt
-     * @param body starts the work; it runs on a thread of the manager and should not block
+     * @param body starts the work; it runs on a thread of the manager, and may block
      * @param <T> the type of the value
      * @return a future that completes after the release, with the value or exception of the stage, with the exception
      *     that {@link #acquire} would throw, or with {@link LeaseLostException} if the lease was lost during the work

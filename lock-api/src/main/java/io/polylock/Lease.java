@@ -58,8 +58,8 @@ public interface Lease extends AutoCloseable {
     /**
      * Registers an action for the loss of the lease. The manager calls it once, at the end of the validity at the
      * latest, or at once if the lease is lost already. It is not called after a release. It runs on a thread of the
-     * manager, or on the calling thread if the manager is closed. It may block: while fewer than 256 actions do, others start within
-     * about a second. Exceptions of the action are logged. The action
+     * manager, or on the calling thread if the manager is closed. It may block: other actions start within about a
+     * second, beyond 256 on virtual threads. Exceptions of the action are logged. The action
      * should not refer to this lease, because that keeps the lease reachable, and so renewed.
      *
      * @param action receives the cause of the loss
@@ -74,7 +74,8 @@ public interface Lease extends AutoCloseable {
      * because the first request had arrived, which is no loss.
      *
      * <p>This method does not throw if the lock is not held or the store does not answer. It takes at most twice the
-     * timeout of a request ({@link ManagerOptions#answerWithin()}), and keeps the interrupt flag of the thread.
+     * timeout of a request ({@link ManagerOptions#answerWithin()}), or three times among thousands of virtual threads, and keeps the
+     * interrupt flag of the thread.
      *
      * @return the outcome
      */

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Sends requests without a thread that waits for the answer. The manager uses it for {@code acquireAsync}, {@code callAsync},
- * {@code acquireAll}, waits for permits and undos. Without this feature, each of their requests occupies one of a few threads. Thread-safe.
+ * {@code acquireAll}, the calls of virtual threads, waits for permits and undos. Without this feature, each of their requests occupies one of a few threads. Thread-safe.
  *
  * <p>Each method sends the same request as the operation of the same name, and never blocks, not even for a connection. Its stage
  * completes within {@link LockRequest#answerWithin()}: with the answer, or with the exception that the operation would throw, which may

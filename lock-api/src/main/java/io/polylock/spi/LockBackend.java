@@ -62,7 +62,8 @@ public interface LockBackend extends AutoCloseable {
 
     /**
      * Runs on the thread of the application at the start of each call. The requests of the call may run on other threads, so a backend
-     * whose client reads thread-locals refuses here what those threads would do differently. Sends no request.
+     * whose client reads thread-locals refuses here what those threads would do differently. Sends no request, and takes no lock
+     * that requests need, because the thread may be a virtual one. Nor does {@link #feature}.
      *
      * @param name the name of the lock
      * @throws IllegalStateException to refuse the call

@@ -105,6 +105,16 @@ public interface LockClock {
         }
 
         /**
+         * Creates a thread pool without a limit that takes no lock, so that a virtual thread can use it without delaying others.
+         * {@link #close()} need not wait for its tasks.
+         *
+         * @param name the second part of the names of its threads
+         */
+        default Executor lockFreeLane(String name) {
+            return unlimitedLane(name);
+        }
+
+        /**
          * Creates a pool that starts a virtual thread for each task. By default, it has ordinary threads.
          *
          * @param name the second part of the names of its threads

@@ -19,6 +19,7 @@ final class ModelThread {
 
     private final Runnable body;
 
+    private WorkerThreads.Kind kind = WorkerThreads.Kind.PLATFORM;
     private List<Choice> choices = START;
     private boolean ready = true;
     private boolean started;
@@ -34,6 +35,11 @@ final class ModelThread {
         this.name = name;
         this.optional = optional;
         this.body = body;
+    }
+
+    /** Must be called before the start. Only {@link #interrupt} can interrupt such a thread. */
+    void makeVirtual() {
+        kind = WorkerThreads.Kind.VIRTUAL;
     }
 
     /** The steps that this thread can take next. */
@@ -104,7 +110,7 @@ final class ModelThread {
     void resume(WorkerThreads workerThreads) {
         if (!started) {
             started = true;
-            worker = workerThreads.take();
+            worker = workerThreads.take(kind);
             WorkerThreads.run(worker, body, this::interrupt);
         } else {
             mayRun = true;

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.function.Supplier;
 
 /** Runs threads one at a time in virtual time, in a random order. Time passes only when all threads wait. */
 public final class RandomSchedule {
@@ -26,15 +25,19 @@ public final class RandomSchedule {
         return new ScheduleClock(schedule, owner, AccessSet.ALL);
     }
 
+    public void startVirtualThread(String name, Runnable task) {
+        schedule.start(name, task).makeVirtual();
+    }
+
+    /** Returns an action that interrupts the calling thread. */
+    public Runnable interruptOfCaller() {
+        return schedule.current()::interrupt;
+    }
+
     /** Runs an action between two steps. It must not wait or call the engine. */
     public LockClock.Scheduled after(Duration delay, Runnable action) {
         Schedule.TimedEvent event = schedule.after(delay.toNanos(), action);
         return () -> schedule.cancel(event);
-    }
-
-    /** Runs work without a switch to another thread. It must not wait. */
-    public <T> T inOneStep(Supplier<T> work) {
-        return schedule.inOneStep(work);
     }
 
     /** Ends the run after the current step. */

@@ -156,16 +156,6 @@ final class Schedule {
         return alive.size();
     }
 
-    /** Runs work whose switch points do nothing, because it reaches them inside a monitor. It must not wait. */
-    <T> T inOneStep(Supplier<T> work) {
-        exploring = false;
-        try {
-            return work.get();
-        } finally {
-            exploring = true;
-        }
-    }
-
     /** Records that the current step reads or writes this state of an {@link AccessSet}. */
     void access(long state) {
         accessed |= state;

@@ -3,6 +3,7 @@ package io.polylock.explore;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -11,20 +12,32 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class WorkerThreads {
 
-    private final Deque<Worker> idle = new ArrayDeque<>();
+    /** The kinds of threads. */
+    enum Kind {
+        PLATFORM,
+        VIRTUAL
+    }
+
+    private final Map<Kind, Deque<Worker>> idle =
+            Map.of(Kind.PLATFORM, new ArrayDeque<>(), Kind.VIRTUAL, new ArrayDeque<>());
     private int created;
 
     /** One thread of the pool. */
     static final class Worker {
 
-        private final WorkerThreads workerThreads;
+        private final Deque<Worker> pool;
         private final Thread thread;
         private volatile Runnable next;
         private Runnable onInterrupt = () -> {};
 
-        private Worker(WorkerThreads workerThreads, String name) {
-            this.workerThreads = workerThreads;
-            this.thread = new Thread(this::work, name) {
+        private Worker(Deque<Worker> pool, Kind kind, String name) {
+            this.pool = pool;
+            this.thread =
+                    kind == Kind.VIRTUAL ? Thread.ofVirtual().name(name).unstarted(this::work) : platformThread(name);
+        }
+
+        private Thread platformThread(String name) {
+            Thread platform = new Thread(this::work, name) {
                 // Tells the schedule about an interrupt by another thread, so that it ends a wait.
                 @Override
                 public void interrupt() {
@@ -35,7 +48,8 @@ final class WorkerThreads {
                     }
                 }
             };
-            thread.setDaemon(true);
+            platform.setDaemon(true);
+            return platform;
         }
 
         Thread thread() {
@@ -45,7 +59,7 @@ final class WorkerThreads {
         /** Must be called on this thread, before the schedule lets another thread run. */
         void returnToPool() {
             Thread.interrupted();
-            workerThreads.idle.push(this);
+            pool.push(this);
         }
 
         private void work() {
@@ -62,10 +76,10 @@ final class WorkerThreads {
     }
 
     /** Takes an idle thread out of the pool, or creates one. */
-    Worker take() {
-        Worker worker = idle.poll();
+    Worker take(Kind kind) {
+        Worker worker = idle.get(kind).poll();
         if (worker == null) {
-            worker = new Worker(this, "model-thread-" + ++created);
+            worker = new Worker(idle.get(kind), kind, "model-thread-" + ++created);
             worker.thread.start();
         }
         return worker;

@@ -87,7 +87,7 @@ final class Bank {
                     LockOptions.DEFAULTS,
                     WAIT,
                     world.now());
-            calls.add(world.start(call.title, () -> make(call)));
+            calls.add(world.startCaller(call.title, () -> make(call)));
             world.sleep(INTERVAL);
         }
     }

@@ -116,7 +116,7 @@ final class Caller implements Runnable {
 
     private CompletionStage<Boolean> startBody(Call call, Lease lease) {
         Holding holding = hold(call, lease);
-        return world.start(name + " body", () -> {
+        return world.startCaller(name + " body", () -> {
             try {
                 holding.work();
             } catch (InterruptedException e) {
@@ -135,9 +135,7 @@ final class Caller implements Runnable {
     }
 
     private void lead(Call call) {
-        // The manager starts the thread of a candidate inside a monitor.
-        Leadership leadership = world.schedule.inOneStep(
-                () -> call.lock().lead(lease -> hold(call, lease).work()));
+        Leadership leadership = call.lock().lead(lease -> hold(call, lease).work());
         CompletableFuture<Boolean> resigned = new CompletableFuture<>();
         client.disrupt(name + " canceller", resigned, () -> resigned.complete(true));
         Futures.awaitAll(List.of(resigned), world.clock, Duration.ofSeconds(3));
@@ -152,9 +150,9 @@ final class Caller implements Runnable {
 
     /** Makes a blocking call, which another thread may interrupt. */
     private <T> T interruptible(Call call, Blocking<T> blocking) throws InterruptedException {
-        Thread caller = Thread.currentThread();
+
         CompletableFuture<Boolean> returned = new CompletableFuture<>();
-        giveUpNowAndThen(call, returned, caller::interrupt);
+        giveUpNowAndThen(call, returned, world.schedule.interruptOfCaller());
         try {
             return blocking.call();
         } finally {

@@ -90,7 +90,7 @@ final class Crowd {
                         .stream()
                         .map(world::await)
                         .toList();
-        return world.start(client.name + " crowd", () -> {
+        return world.startCaller(client.name + " crowd", () -> {
             world.sleep(Checks.SMALLEST_RENEWED_TTL.multipliedBy(2));
             leases.stream()
                     .filter(lease -> !lease.isHeld())

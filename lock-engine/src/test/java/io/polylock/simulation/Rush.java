@@ -77,7 +77,7 @@ final class Rush {
             if (running < mostRunning) {
                 running++;
                 Call call = newCall(calls.size());
-                calls.add(world.start(call.title, () -> make(call)));
+                calls.add(world.startCaller(call.title, () -> make(call)));
             }
             world.sleep(interval);
         }

@@ -62,7 +62,7 @@ final class Simulation {
         for (Client client : clients) {
             for (int i = 1; i <= world.setup.callersPerManager(); i++) {
                 String name = client.name + " caller " + i;
-                threads.add(world.start(name, new Caller(world, client, name, safety, progress)));
+                threads.add(world.startCaller(name, new Caller(world, client, name, safety, progress)));
             }
             if (world.dice.oneIn(6) && world.setup.load() == Crowd.Load.NONE) {
                 client.disrupt(client.name + " closer", world.callsEnded, () -> progress.close(client));

@@ -7,6 +7,7 @@ import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /** What all parts of one run share. It needs no lock, because one thread runs at a time. */
@@ -15,6 +16,7 @@ final class World {
     final Dice dice;
     final Setup setup;
     final RandomSchedule schedule;
+    private final boolean hasVirtualCallers;
     final Trace trace = new Trace();
     final Ledger ledger = new Ledger(this);
     final Disturbances disturbances = new Disturbances();
@@ -33,6 +35,7 @@ final class World {
         this.dice = new Dice(seed);
         this.setup = selection.apply(dice);
         this.schedule = new RandomSchedule(dice.random());
+        this.hasVirtualCallers = seed % 11 == 5 || Boolean.getBoolean("polylock.simulation.virtualCallers");
         this.clock = schedule.newClock("application");
     }
 
@@ -63,8 +66,17 @@ final class World {
     }
 
     CompletableFuture<Boolean> start(String thread, Runnable task) {
+        return start(clock::startThread, thread, task);
+    }
+
+    /** Starts a thread of the application. With every eleventh seed, these are virtual threads, which are slow to simulate. */
+    CompletableFuture<Boolean> startCaller(String thread, Runnable task) {
+        return start(hasVirtualCallers ? schedule::startVirtualThread : clock::startThread, thread, task);
+    }
+
+    private CompletableFuture<Boolean> start(BiConsumer<String, Runnable> starter, String thread, Runnable task) {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
-        clock.startThread(thread, () -> {
+        starter.accept(thread, () -> {
             task.run();
             ended.complete(true);
         });

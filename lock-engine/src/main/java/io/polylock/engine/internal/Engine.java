@@ -199,6 +199,7 @@ public final class Engine {
             loseOpenLeases();
             releaser.close();
             context.workers().close();
+            context.virtualCallers().close();
             context.finisher().close();
             context.futureCompleter().close();
             context.undoQueue().close();

@@ -10,6 +10,7 @@ import io.polylock.engine.internal.acquire.FirstConnection;
 import io.polylock.engine.internal.acquire.Progress;
 import io.polylock.engine.internal.common.Slot;
 import io.polylock.engine.internal.concurrent.CallerLoader;
+import io.polylock.engine.internal.context.CallLane;
 import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.event.EventPublisher;
 import io.polylock.engine.internal.lease.LeaseHandle;
@@ -33,7 +34,7 @@ import java.util.function.Supplier;
  * a thread pool. A run lasts until the steps pause or have the lease. Thread-safe.
  *
  * <ol>
- *   <li>{@link #start} joins the queue of the lock, sets a timer for the deadline, and asks for the first run.
+ *   <li>{@link #start} joins the queue of the lock, and asks for the first run. A timer watches the deadline of a call that must wait.
  *   <li>{@link #wakeUp} queues a run. The queue of the lock calls it, and so does the timer at the end of a pause.
  *   <li>{@link #run} carries out the steps. While a request is in flight, it gives up its thread and continues after the answer.
  *   <li>{@link #succeed} or {@link #fail} completes the future. {@link #endWait} leaves the queue, also if the application
@@ -48,12 +49,14 @@ public final class AsyncAcquire {
     /**
      * What a call passes on to its repetitions.
      *
+     * @param lane runs its steps
      * @param completer completes the future
      * @param events receives the event about a timeout or a failure
      * @param repeats decides whether a failed call starts again
      */
     private record Caller(
             CompletableFuture<Lease> future,
+            CallLane lane,
             Executor completer,
             EventPublisher events,
             Predicate<LockBackendException> repeats,
@@ -77,6 +80,7 @@ public final class AsyncAcquire {
     private final Optional<LockBackendException> earlierFailure;
 
     private final AtomicBoolean hasWaitEnded = new AtomicBoolean();
+    private final AtomicBoolean isDeadlineWatched = new AtomicBoolean();
 
     /**
      * Counts the wait, the current run, the release of an unused lease and a planned repetition. A closing manager waits until all are over, because the store may
@@ -111,6 +115,7 @@ public final class AsyncAcquire {
         Executor completer = new CallerLoader().on(calls.engine().futureCompleter());
         Caller caller = new Caller(
                 new CompletableFuture<>(),
+                calls.engine().asyncLane(),
                 completer,
                 calls.engine().eventPublisher(),
                 calls.firstConnection()::repeats,
@@ -121,9 +126,10 @@ public final class AsyncAcquire {
     /** A wait for one slot on behalf of other calls. It publishes no events, and completes its future on the thread of its step. */
     public static AsyncAcquire ofSlot(CallContext calls, Function<Runnable, Waiter> newWaiter) {
         Function<Waiter, AcquireSteps> newSteps =
-                waiter -> new AcquireLoop(calls, calls.engine().asyncSender(), EventPublisher.NONE, waiter);
+                waiter -> new AcquireLoop(calls, calls.engine().asyncLane().sender(), EventPublisher.NONE, waiter);
         Caller caller = new Caller(
                 new CompletableFuture<>(),
+                calls.engine().asyncLane(),
                 Runnable::run,
                 EventPublisher.NONE,
                 calls.firstConnection()::repeats,
@@ -134,7 +140,13 @@ public final class AsyncAcquire {
     /** One wait of a virtual thread, which itself repeats a failed call and publishes its event. */
     public static AsyncAcquire ofVirtualThread(
             CallContext calls, Function<Runnable, Waiter> newWaiter, Function<Waiter, AcquireSteps> newSteps) {
-        Caller caller = new Caller(new CompletableFuture<>(), Runnable::run, EventPublisher.NONE, _ -> false, newSteps);
+        Caller caller = new Caller(
+                new CompletableFuture<>(),
+                calls.engine().virtualLane(),
+                Runnable::run,
+                EventPublisher.NONE,
+                _ -> false,
+                newSteps);
         return new AsyncAcquire(calls, caller, newWaiter, Optional.empty());
     }
 
@@ -188,11 +200,14 @@ public final class AsyncAcquire {
      */
     public void startHere() {
         join();
-        if (unhandledWakeUps.getAndIncrement() == 0) {
-            steps.nextSlot()
-                    .ifPresentOrElse(
-                            slot -> context.acquireLimiter().executeHere(slot, age(), this::startRun), this::startRun);
+        if (unhandledWakeUps.getAndIncrement() == 0 && !tryRunHere()) {
+            queueRun();
         }
+    }
+
+    private boolean tryRunHere() {
+        Optional<Slot> slot = steps.nextSlot();
+        return slot.isPresent() && caller.lane.acquireLimiter().tryExecuteHere(slot.get(), age(), this::startRun);
     }
 
     private void join() {
@@ -204,11 +219,17 @@ public final class AsyncAcquire {
             }
         });
         steps.join();
-        long untilDeadline = Math.max(
-                waiter.remainingNanos(context.nanoTime()),
-                waiter.origin().leastFirstTimeLimit().toNanos());
-        deadlineTimer = context.workers().after(Duration.ofNanos(untilDeadline), this::checkDeadline);
-        cancelTimersIfEnded();
+    }
+
+    /** A call that gets the lock in its first run needs no timer, because its request has a timeout. */
+    private void watchDeadline() {
+        if (isDeadlineWatched.compareAndSet(false, true)) {
+            long now = context.nanoTime();
+            long ofFirstAttempt = waiter.origin().leastFirstTimeLimit().toNanos() - waiter.waitedNanos(now);
+            deadlineTimer = context.workers()
+                    .after(Duration.ofNanos(Math.max(waiter.remainingNanos(now), ofFirstAttempt)), this::checkDeadline);
+            cancelTimersIfEnded();
+        }
     }
 
     private void wakeUp() {
@@ -219,11 +240,12 @@ public final class AsyncAcquire {
 
     /** If the next run may send a request, it waits for a place in the limiter of its server. Other runs start at once. */
     private void queueRun() {
+        watchDeadline();
         Optional<Slot> slot = steps.nextSlot();
         if (slot.isPresent()) {
-            context.acquireLimiter().execute(slot.get(), age(), this::startRun);
+            caller.lane.acquireLimiter().execute(slot.get(), age(), this::startRun);
         } else {
-            context.stepPool().execute(() -> {
+            caller.lane.steps().execute(() -> {
                 var _ = startRun();
             });
         }
@@ -258,7 +280,7 @@ public final class AsyncAcquire {
         try {
             switch (steps.runUntilPause()) {
                 case Progress.Pending(var answer) -> {
-                    var _ = answer.whenComplete((_, _) -> context.stepPool().execute(() -> run(runEnded)));
+                    var _ = answer.whenComplete((_, _) -> caller.lane.steps().execute(() -> run(runEnded)));
                     return;
                 }
                 case Progress.Done(var lease) -> succeed(lease);
@@ -273,6 +295,7 @@ public final class AsyncAcquire {
     }
 
     private void wakeUpAfter(Duration pause) {
+        watchDeadline();
         if (pause.isZero()) {
             wakeUp();
         } else {

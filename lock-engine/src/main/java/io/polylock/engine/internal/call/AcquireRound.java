@@ -6,11 +6,13 @@ import io.polylock.engine.internal.acquire.PendingStep;
 import io.polylock.engine.internal.common.LockOptions;
 import io.polylock.engine.internal.common.Slot;
 import io.polylock.engine.internal.concurrent.Interrupts;
+import io.polylock.engine.internal.context.CallLane;
 import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.lease.LeaseHandle;
 import io.polylock.engine.internal.queue.AttemptContext;
 import io.polylock.engine.internal.queue.AttemptResult;
 import io.polylock.engine.internal.queue.Recipient;
+import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.engine.internal.request.ServerLimiters;
 import io.polylock.spi.LockName;
 import java.time.Duration;
@@ -51,7 +53,7 @@ final class AcquireRound {
     }
 
     /** Sends nothing unless it can ask for at least two locks. {@link #finish} must follow when the {@link #answers} are complete. */
-    static AcquireRound start(CallContext calls, List<Lock> locks, Duration timeLimit) {
+    static AcquireRound start(CallContext calls, CallLane lane, List<Lock> locks, Duration timeLimit) {
         EngineContext context = calls.engine();
         List<Slot> possible = locks.stream()
                 .map(lock -> slot(lock, context))
@@ -59,9 +61,9 @@ final class AcquireRound {
                 .toList();
         calls.lifecycle().requireOpen();
         AcquireRound round =
-                new AcquireRound(context.acquireLimiter().takeFreePlaces(possible.size() < 2 ? List.of() : possible));
+                new AcquireRound(lane.acquireLimiter().takeFreePlaces(possible.size() < 2 ? List.of() : possible));
         if (round.places.count() >= 2) {
-            round.ask(calls, locks, possible.subList(0, round.places.count()), timeLimit);
+            round.ask(calls, lane.sender().forSeveral(), locks, possible.subList(0, round.places.count()), timeLimit);
         }
         return round;
     }
@@ -73,19 +75,14 @@ final class AcquireRound {
         return Slot.of(lock.name(), permit).withMode(options.mode());
     }
 
-    private void ask(CallContext calls, List<Lock> locks, List<Slot> slots, Duration timeLimit) {
+    private void ask(CallContext calls, RequestSender sender, List<Lock> locks, List<Slot> slots, Duration timeLimit) {
         try {
             long startNanos = calls.engine().nanoTime();
             Recipient recipient = () -> missed.isEmpty() ? OptionalLong.of(startNanos) : OptionalLong.empty();
             AttemptContext attemptContext = AttemptContext.firstAsk(recipient);
             for (int i = 0; i < slots.size(); i++) {
-                attempts.add(calls.attempt()
-                        .start(
-                                calls.engine().asyncSender(),
-                                slots.get(i),
-                                locks.get(i).options(),
-                                timeLimit,
-                                attemptContext));
+                attempts.add(
+                        calls.attempt().start(sender, slots.get(i), locks.get(i).options(), timeLimit, attemptContext));
             }
         } catch (RuntimeException | Error e) {
             places.giveBack();

@@ -49,18 +49,21 @@ final class BlockingCalls {
      */
     List<LeaseHandle> run(LockName first, Duration wait, Duration minValidity, Attempt attempt)
             throws InterruptedException {
-        return calls.firstConnection()
-                .run(
-                        wait,
-                        time -> context.virtualCallers().mustHandOff()
-                                ? handOff(first, time, minValidity, attempt)
-                                : Futures.resultOrInterrupt(attempt.start(time, ownThread)));
+        return calls.firstConnection().run(wait, time -> {
+            calls.lifecycle().blockingCallStarted();
+            try {
+                return context.virtualCallers().mustHandOff()
+                        ? handOff(first, time, minValidity, attempt)
+                        : Futures.resultOrInterrupt(attempt.start(time, ownThread));
+            } finally {
+                calls.lifecycle().blockingCallEnded();
+            }
+        });
     }
 
     /** The manager renews the leases while the thread waits for its carrier. But a lease without renewal may end meanwhile. */
     private List<LeaseHandle> handOff(LockName first, Duration wait, Duration minValidity, Attempt attempt)
             throws InterruptedException {
-        calls.lifecycle().requireOpen();
         Interrupts.check("before the request for", first);
         long startNanos = context.nanoTime();
         Duration rest = wait;

@@ -112,7 +112,7 @@ public final class Calls {
         return AsyncAcquire.of(
                 calls,
                 wakeUp -> factory.newWaiter(name, options, wait, origin, wakeUp),
-                waiter -> factory.newSteps(waiter, wait, context.asyncSender()));
+                waiter -> factory.newSteps(waiter, wait, context.asyncLane().sender()));
     }
 
     BlockingCalls blockingCalls() {

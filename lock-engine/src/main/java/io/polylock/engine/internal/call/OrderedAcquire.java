@@ -51,7 +51,7 @@ final class OrderedAcquire {
 
     /** Returns the leases in the order of the locks. */
     CompletableFuture<List<LeaseHandle>> start() {
-        calls.lifecycle().severalLocksStarted();
+
         run(this::askForFreeLocks);
         return result;
     }
@@ -62,8 +62,7 @@ final class OrderedAcquire {
             step = orGiveUp(step.get().next);
         }
         step.ifPresent(pending -> {
-            var _ = pending.awaited.whenComplete(
-                    (_, _) -> context.finisher().on(context.stepPool()).execute(() -> run(pending.next)));
+            var _ = pending.awaited.whenComplete((_, _) -> waits.lane().steps().execute(() -> run(pending.next)));
         });
     }
 
@@ -76,17 +75,15 @@ final class OrderedAcquire {
     }
 
     private Optional<Step> giveUp(Throwable failure) {
-        Interruptible<Optional<Step>> fail = () -> end(() -> result.completeExceptionally(failure));
         try {
-            return Optional.of(new Step(releaseUnused(leases.reversed(), context.answerWithin()), fail));
+            return Optional.of(new Step(releaseUnused(leases.reversed(), context.answerWithin()), () -> fail(failure)));
         } catch (RuntimeException | Error noThread) {
-            return end(() -> result.completeExceptionally(failure));
+            return fail(failure);
         }
     }
 
-    private Optional<Step> end(Runnable complete) {
-        calls.lifecycle().severalLocksEnded();
-        complete.run();
+    private Optional<Step> fail(Throwable failure) {
+        result.completeExceptionally(failure);
         return Optional.empty();
     }
 
@@ -94,15 +91,16 @@ final class OrderedAcquire {
     private Optional<Step> askForFreeLocks() {
         if (leases.size() == locks.size()) {
             leases.forEach(LeaseHandle::requireHeld);
-            return end(() -> result.complete(leases));
+            result.complete(leases);
+            return Optional.empty();
         }
         if (!time.allowsRound() || waits.isInterrupted()) {
             return afterRound(AcquireRound.Result.NONE);
         }
         Waiter.Start start = time.nextStart();
         List<AcquireRound.Lock> next = locks.subList(leases.size(), Math.min(locks.size(), leases.size() + roundSize));
-        AcquireRound round =
-                AcquireRound.start(calls, next, context.timeLimit(Checks.saturatedNanos(time.remaining())));
+        AcquireRound round = AcquireRound.start(
+                calls, waits.lane(), next, context.timeLimit(Checks.saturatedNanos(time.remaining())));
         // This wait needs no tight limit, because the backend ends each request at its timeout.
         return Optional.of(new Step(
                 waits.forAll(round.answers(), Checks.LARGEST_TTL),

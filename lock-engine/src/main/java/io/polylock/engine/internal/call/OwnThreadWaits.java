@@ -5,6 +5,7 @@ import io.polylock.engine.internal.acquire.AcquireSteps;
 import io.polylock.engine.internal.acquire.CallContext;
 import io.polylock.engine.internal.acquire.Progress;
 import io.polylock.engine.internal.common.LockOptions;
+import io.polylock.engine.internal.context.CallLane;
 import io.polylock.engine.internal.lease.LeaseHandle;
 import io.polylock.engine.internal.queue.Waiter;
 import io.polylock.engine.internal.support.Futures;
@@ -58,6 +59,11 @@ record OwnThreadWaits(CallContext calls, StepsFactory factory) implements Waits 
     public CompletableFuture<?> forAll(List<? extends CompletableFuture<?>> futures, Duration longest) {
         Futures.awaitAll(futures, calls.engine().clock(), longest);
         return CompletableFuture.completedFuture(true);
+    }
+
+    @Override
+    public CallLane lane() {
+        return calls.engine().asyncLane();
     }
 
     @Override

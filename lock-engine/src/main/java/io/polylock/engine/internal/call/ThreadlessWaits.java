@@ -6,6 +6,7 @@ import io.polylock.engine.internal.acquire.CallContext;
 import io.polylock.engine.internal.async.AsyncAcquire;
 import io.polylock.engine.internal.common.LockOptions;
 import io.polylock.engine.internal.concurrent.Interrupts;
+import io.polylock.engine.internal.context.CallLane;
 import io.polylock.engine.internal.lease.LeaseHandle;
 import io.polylock.engine.internal.queue.Waiter;
 import io.polylock.spi.LockClock;
@@ -35,7 +36,7 @@ final class ThreadlessWaits implements Waits {
         AsyncAcquire acquire = AsyncAcquire.ofVirtualThread(
                 calls,
                 wakeUp -> factory.newWaiter(name, options, wait, origin, wakeUp),
-                waiter -> factory.newSteps(waiter, wait, calls.engine().callerSender()));
+                waiter -> factory.newSteps(waiter, wait, lane().sender()));
         CompletableFuture<LeaseHandle> result = new CompletableFuture<>();
         CompletableFuture<Lease> _ = acquire.future().whenComplete((lease, failure) -> {
             if (failure == null) {
@@ -64,6 +65,11 @@ final class ThreadlessWaits implements Waits {
             CompletableFuture<Void> _ = all.whenComplete((_, _) -> timeout.cancel());
         }
         return all;
+    }
+
+    @Override
+    public CallLane lane() {
+        return calls.engine().virtualLane();
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.polylock.engine.internal.call;
 
 import io.polylock.engine.internal.common.LockOptions;
+import io.polylock.engine.internal.context.CallLane;
 import io.polylock.engine.internal.lease.LeaseHandle;
 import io.polylock.engine.internal.queue.Waiter;
 import io.polylock.spi.LockName;
@@ -22,4 +23,7 @@ interface Waits {
     CompletableFuture<?> forAll(List<? extends CompletableFuture<?>> futures, Duration longest);
 
     boolean isInterrupted();
+
+    /** Sends the requests for which {@link #forAll} waits. */
+    CallLane lane();
 }

@@ -56,7 +56,7 @@ public record EngineSettings(
      * @param maxRetryDelay the longest time between these attempts
      * @param budget the number of undos for a server that asynchronous requests in flight may add up to
      * @param capacity the number of undos for a server that may run at the same time. It is far above the budget, because each blocking
-     *     caller and each holder can add one
+     *     caller and each holder can add one. The calls of virtual threads have half of it as their budget
      */
     public record Undo(Duration firstRetryDelay, Duration maxRetryDelay, int budget, int capacity) {}
 
@@ -65,11 +65,13 @@ public record EngineSettings(
      *
      * @param callbacks for loss actions, and as many again to complete futures
      * @param asyncRequests for the blocking acquire requests of asynchronous calls, and as many again for their releases, on each server
+     * @param virtualRequests the same for the calls of virtual threads. Their other requests, such as extensions, have twice as many
      * @param asyncSteps for the steps of asynchronous calls and undos, which never block
      * @param renewals for each server, kind of renewal, and magnitude of its timeout
      * @param subscriptions for subscriptions to release signals
      */
-    public record Threads(int callbacks, int asyncRequests, int asyncSteps, int renewals, int subscriptions) {}
+    public record Threads(
+            int callbacks, int asyncRequests, int virtualRequests, int asyncSteps, int renewals, int subscriptions) {}
 
     public static final EngineSettings DEFAULTS = new EngineSettings(
             new Drift(10, Duration.ofMillis(2)),
@@ -78,7 +80,7 @@ public record EngineSettings(
             new Handovers(
                     16, Duration.ofMillis(50), Duration.ofMillis(5), Duration.ofMillis(500), Duration.ofSeconds(15)),
             new Undo(Duration.ofMillis(50), Duration.ofSeconds(2), 1_024, 16_384),
-            new Threads(2, 8, 2, 4, 4));
+            new Threads(2, 8, 32, 2, 4, 4));
 
     /** The drift for a TTL in nanoseconds, rounded up. */
     public long driftNanos(Duration ttl) {

@@ -99,10 +99,12 @@ public final class CompletionPool implements Executor {
                 overflowIfFull();
             }
         });
-        synchronized (this) {
-            waiting.add(task);
-        }
+        add(task);
         start.run();
+    }
+
+    private synchronized void add(Task task) {
+        waiting.add(task);
     }
 
     /** Runs the remaining tasks on new threads, because a caller may wait for them. Must be called after the pools have ended. */

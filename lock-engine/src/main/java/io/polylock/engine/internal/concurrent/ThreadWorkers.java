@@ -7,6 +7,7 @@ import io.polylock.internal.DaemonThreads;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 
@@ -16,10 +17,13 @@ public final class ThreadWorkers implements LockClock.Workers {
     /** The pools that renew, undo or report a loss. A log handler may block, or virtual threads may stand in line for it. */
     private static final List<String> URGENT = List.of("renewal", "step", "request", "caller");
 
+    private final String firstName;
+    private final List<LockFreePool> lockFreePools = new CopyOnWriteArrayList<>();
     private final TimerThread timer;
     private final DaemonThreadPools daemonThreadPools;
 
     public ThreadWorkers(String name) {
+        firstName = name;
         daemonThreadPools = new DaemonThreadPools(name);
         ThreadFactory threads = DaemonThreads.numbered(name + "-timer");
         timer = new TimerThread(LockClock.system(), task -> threads.newThread(SafeLog.withoutBlocking(task)));
@@ -37,16 +41,20 @@ public final class ThreadWorkers implements LockClock.Workers {
             FullHeap.awaitRoom();
             task.run();
         });
-        return withoutWaitForLog(name, pool);
+        return URGENT.stream().anyMatch(name::startsWith) ? task -> pool.execute(SafeLog.withoutBlocking(task)) : pool;
     }
 
     @Override
     public Executor unlimitedLane(String name) {
-        return withoutWaitForLog(name, daemonThreadPools.openUnlimited(name));
+        return daemonThreadPools.openUnlimited(name);
     }
 
-    private static Executor withoutWaitForLog(String name, Executor pool) {
-        return URGENT.stream().anyMatch(name::startsWith) ? task -> pool.execute(SafeLog.withoutBlocking(task)) : pool;
+    @Override
+    public Executor lockFreeLane(String name) {
+        ThreadFactory threads = DaemonThreads.numbered(firstName + "-" + name);
+        LockFreePool pool = new LockFreePool(task -> threads.newThread(SafeLog.withoutBlocking(task)));
+        lockFreePools.add(pool);
+        return pool;
     }
 
     @Override
@@ -57,6 +65,7 @@ public final class ThreadWorkers implements LockClock.Workers {
     @Override
     public void close() {
         timer.close();
+        lockFreePools.forEach(LockFreePool::close);
         daemonThreadPools.close();
     }
 }

@@ -22,24 +22,27 @@ import java.util.function.Supplier;
  * It only adds a task to a queue without a lock, and parks until the result is there. Thread-safe.
  *
  * <p>One platform thread at a time <em>serves</em> the queue. Its tasks do not block, unless they first {@link #leaveQueue}. For a
- * caller that is a platform thread itself, each method runs the task at once.
+ * caller that is a platform thread itself, each method but {@link #add} runs the task at once.
  */
 public final class VirtualCallers implements Executor {
 
     /** The work for which a caller waits has its own limits. A park without a timeout is also cheaper. */
     private static final Duration UNTIL_DONE = Duration.ofSeconds(Long.MAX_VALUE);
 
+    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
     private final LockClock clock;
+    private final SafeTimer timer;
     private final Executor threads;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isServed = new AtomicBoolean();
 
     private volatile Optional<Thread> server = Optional.empty();
 
-    /** @param threads only for this object, because virtual threads may stand in line for the locks of a pool */
-    public VirtualCallers(LockClock clock, Executor threads) {
+    public VirtualCallers(LockClock clock, SafeTimer timer) {
         this.clock = clock;
-        this.threads = threads;
+        this.timer = timer;
+        this.threads = timer.workers().lockFreeLane("caller");
     }
 
     /** Returns whether the calling thread must leave the engine's code to another one. */
@@ -51,20 +54,26 @@ public final class VirtualCallers implements Executor {
     @Override
     public void execute(Runnable task) {
         if (mustHandOff()) {
-            tasks.add(task);
-            startServer();
+            add(task);
         } else {
             task.run();
         }
     }
 
+    /** Adds a task to the queue, on any thread. The steps of a call stay on one thread this way, which is faster than a pool. */
+    public void add(Runnable task) {
+        tasks.add(task);
+        startServer();
+    }
+
     /** Runs a task that does not block, and waits for its end. */
     public void run(Runnable task) {
         if (mustHandOff()) {
-            boolean _ = await(() -> {
+            CompletableFuture<Boolean> ended = start(() -> {
                 task.run();
                 return CompletableFuture.completedFuture(true);
             });
+            boolean _ = Futures.resultOf(awaitEnd(ended, () -> {}));
         } else {
             task.run();
         }
@@ -81,11 +90,6 @@ public final class VirtualCallers implements Executor {
         CompletableFuture<T> result = new CompletableFuture<>();
         execute(() -> Futures.startInto(result, work));
         return result;
-    }
-
-    /** Starts work, and waits for its value or throws its exception. An interrupt does not end the wait, and stays set. */
-    public <T> T await(Supplier<CompletableFuture<T>> work) {
-        return Futures.resultOf(awaitEnd(start(work), () -> {}));
     }
 
     /**
@@ -123,13 +127,32 @@ public final class VirtualCallers implements Executor {
         return serving.isPresent() && serving.get().equals(Thread.currentThread());
     }
 
+    /** Runs the tasks that wait for a thread on the calling one. Must be called after the pools have ended. */
+    public void close() {
+        startServer();
+    }
+
     private void startServer() {
-        if (!isServed.get() && isServed.compareAndSet(false, true)) {
+        if (!isServed.get() && !tasks.isEmpty() && isServed.compareAndSet(false, true)) {
             try {
                 threads.execute(this::serve);
-            } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
+            } catch (RejectedExecutionException closed) {
                 serve();
+            } catch (RuntimeException | Error noThread) {
+                startLater();
             }
+        }
+    }
+
+    /** If the JVM cannot start the timer either, the caller serves the queue itself, so that no call is lost. */
+    private void startLater() {
+        isServed.set(false);
+        boolean isPlanned = BestEffort.isolate(
+                Level.DEBUG,
+                "no thread for the calls of virtual threads",
+                () -> timer.after(RETRY_DELAY, this::startServer));
+        if (!isPlanned && isServed.compareAndSet(false, true)) {
+            serve();
         }
     }
 
@@ -152,8 +175,6 @@ public final class VirtualCallers implements Executor {
     private void stopServing() {
         server = Optional.empty();
         isServed.set(false);
-        if (!tasks.isEmpty()) {
-            startServer();
-        }
+        startServer();
     }
 }

@@ -22,21 +22,18 @@ import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
+import java.util.function.BiFunction;
 
 /**
  * The services that all calls and leases of one manager share.
  *
  * @param answerWithin the timeout of a request
- * @param stepPool runs the steps of asynchronous calls, which never block
  * @param callbackPool runs the loss actions of the application
  * @param futureCompleter completes the futures of the application
  * @param finisher has the tasks that a closing manager must not drop, because futures would never complete
  * @param blockingSender sends requests on the calling thread
- * @param asyncSender never blocks
- * @param callerSender sends the requests of the calls for which virtual threads wait
- * @param acquireLimiter starts the steps of asynchronous calls that send a request
- * @param releaseLimiter starts asynchronous releases, which thus never wait behind acquire requests
+ * @param asyncLane runs asynchronous calls; its sender never blocks
+ * @param virtualLane runs the calls for which virtual threads wait
  */
 public record EngineContext(
         Store store,
@@ -48,7 +45,6 @@ public record EngineContext(
         EventPublisher eventPublisher,
         WarningLog warnings,
         UndoQueue undoQueue,
-        Executor stepPool,
         Executor subscriptionPool,
         Executor callbackPool,
         CompletionPool futureCompleter,
@@ -56,10 +52,8 @@ public record EngineContext(
         VirtualCallers virtualCallers,
         BlockingRequests blockingRequests,
         RequestSender blockingSender,
-        RequestSender asyncSender,
-        RequestSender callerSender,
-        ServerLimiters acquireLimiter,
-        ServerLimiters releaseLimiter) {
+        CallLane asyncLane,
+        CallLane virtualLane) {
 
     public static EngineContext of(LockBackend backend, ManagerOptions options, EngineSettings settings) {
         LockClock clock = options.clock();
@@ -70,30 +64,34 @@ public record EngineContext(
         SafeTimer timer = new SafeTimer(workers);
         FutureCompleter finisher = new FutureCompleter(clock);
         Executor stepPool = ReliableExecutor.of(workers, "step", threads.asyncSteps(), timer);
-        VirtualCallers callers = new VirtualCallers(clock, workers.unlimitedLane("caller"));
+        VirtualCallers callers = new VirtualCallers(clock, timer);
         WarningLog warnings =
                 new WarningLog("the store", clock, workers, ReliableExecutor.of(workers, "warning", 1, timer));
+        BiFunction<String, Integer, ServerLimiters> requestThreads = (name, count) -> new ServerLimiters(
+                store, (_, _) -> count, count, () -> finisher.on(ReliableExecutor.of(workers, name, count, timer)));
+
         // A blocking backend has a thread for each place of the acquire requests, the releases and the undos.
-        int least = threads.asyncRequests();
-        int requestThreads = 2 * least + 1;
-        Supplier<Executor> requestPool =
-                () -> finisher.on(ReliableExecutor.of(workers, "request", requestThreads, timer));
-        RequestSender sender = RequestSender.nonBlocking(
-                store, new ServerLimiters(store, (_, _) -> requestThreads, requestThreads, requestPool));
-        Supplier<Executor> callerRequestPool =
-                () -> finisher.on(ReliableExecutor.of(workers, "caller-request", BlockingRequests.THREADS, timer));
+        RequestSender sender =
+                RequestSender.nonBlocking(store, requestThreads.apply("request", 2 * threads.asyncRequests() + 1));
         UndoQueue undos = new UndoQueue(
                 sender, stepPool, clock, workers, settings.undo(), options.answerWithin(), events, warnings);
+        CallLane asyncLane = CallLane.of(
+                stepPool,
+                finisher.on(stepPool),
+                sender,
+                server -> settings.undo().budget() - undos.count(server),
+                threads.asyncRequests());
 
-        // The undos must have room for all requests in flight if the connection breaks.
-        ServerLimiters.Limit releases = (server, unassigned) -> Math.max(least, (undos.room(server) - unassigned) / 4);
-        ServerLimiters releaseLimiter = new ServerLimiters(store, releases, least, () -> finisher.on(stepPool));
-        // Waiting releases take places from new requests, or a busy store would grant more locks than it releases.
-        // A quarter of the places stays, so that a burst of releases does not fail the calls for other locks.
-        ServerLimiters.Limit acquires = (server, unassigned) -> {
-            int places = (undos.room(server) - unassigned) / 2;
-            return Math.max(least, Math.max(places / 4, places - releaseLimiter.waitingLocks(server)));
-        };
+        int callerThreads = 2 * threads.virtualRequests();
+        RequestSender callerSender = RequestSender.nonBlocking(
+                        store, requestThreads.apply("caller-request", callerThreads))
+                .forCallsOf(callers);
+        CallLane virtualLane = CallLane.of(
+                callers::add,
+                callers::add,
+                callerSender,
+                server -> settings.undo().capacity() / 2 - undos.count(server),
+                threads.virtualRequests());
         return new EngineContext(
                 store,
                 clock,
@@ -104,18 +102,16 @@ public record EngineContext(
                 events,
                 warnings,
                 undos,
-                stepPool,
                 workers.lane("subscription", threads.subscriptions()),
                 new CompletionPool(CompletionPool.Job.LOSS_ACTIONS, clock, timer, callers, threads.callbacks()),
                 new CompletionPool(CompletionPool.Job.STAGES, clock, timer, callers, threads.callbacks()),
                 finisher,
                 callers,
-                new BlockingRequests(store, callers, callerRequestPool, clock, options.answerWithin()),
+                new BlockingRequests(
+                        callers, requestThreads.apply("caller-blocking", callerThreads), clock, options.answerWithin()),
                 RequestSender.blocking(store),
-                sender,
-                sender.forCallsOf(callers),
-                new ServerLimiters(store, acquires, least, () -> stepPool),
-                releaseLimiter);
+                asyncLane,
+                virtualLane);
     }
 
     public long nanoTime() {

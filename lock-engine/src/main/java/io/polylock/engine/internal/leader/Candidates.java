@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
 /** The running candidates of one manager. Thread-safe. */
@@ -60,21 +61,32 @@ public final class Candidates {
             throw new IllegalArgumentException("a leader cannot share lock '" + name + "'; remove withMode(READ)");
         }
         Candidate candidate = new Candidate(context, calls, name, options, task, closeGrace);
-        context.virtualCallers().run(() -> add(candidate));
+        context.virtualCallers().run(() -> start(candidate));
         return candidate;
+    }
+
+    private void start(Candidate candidate) {
+        add(candidate);
+        try {
+            threads.execute(() -> {
+                try {
+                    candidate.run();
+                } finally {
+                    remove(candidate);
+                }
+            });
+        } catch (RejectedExecutionException closedMeanwhile) {
+            throw ManagerLifecycle.closedException();
+        } catch (RuntimeException | Error noThread) {
+            remove(candidate);
+            throw noThread;
+        }
     }
 
     private synchronized void add(Candidate candidate) {
         if (closed) {
             throw ManagerLifecycle.closedException();
         }
-        threads.execute(() -> {
-            try {
-                candidate.run();
-            } finally {
-                remove(candidate);
-            }
-        });
         running.add(candidate);
     }
 

@@ -2,6 +2,7 @@
 package io.polylock.engine.internal.lease;
 
 import io.polylock.ReleaseOutcome;
+import io.polylock.engine.internal.context.CallLane;
 import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.engine.internal.support.BestEffort;
@@ -30,20 +31,21 @@ final class AsyncReleases {
     static CompletableFuture<ReleaseOutcome> start(
             ActiveLease lease, Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
         EngineContext context = lease.context();
-        return start(
-                lease,
-                () -> release.apply(context.asyncSender()),
-                task -> context.releaseLimiter().execute(lease.slot(), task));
-    }
-
-    /** Does the same for a virtual thread that waits for the outcome. If there is room, the release starts on the calling thread. */
-    static CompletableFuture<ReleaseOutcome> startHere(
-            ActiveLease lease, Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
-        EngineContext context = lease.context();
-        return start(
-                lease,
-                () -> release.apply(context.callerSender()),
-                task -> context.releaseLimiter().executeHere(lease.slot(), () -> Age.FRESH, task));
+        if (!context.virtualCallers().mustHandOff()) {
+            CallLane lane = context.asyncLane();
+            return start(
+                    lease,
+                    () -> release.apply(lane.sender()),
+                    task -> lane.releaseLimiter().execute(lease.slot(), task));
+        }
+        lease.state().end();
+        CallLane lane = context.virtualLane();
+        return context.virtualCallers()
+                .start(() -> start(lease, () -> release.apply(lane.sender()), task -> {
+                    if (!lane.releaseLimiter().tryExecuteHere(lease.slot(), () -> Age.FRESH, task)) {
+                        lane.releaseLimiter().execute(lease.slot(), task);
+                    }
+                }));
     }
 
     private static CompletableFuture<ReleaseOutcome> start(
@@ -65,8 +67,7 @@ final class AsyncReleases {
         limiter.accept(() -> {
             started.set(true);
             return Futures.started(release)
-                    .exceptionally(_ -> ReleaseOutcome.UNKNOWN)
-                    .thenAccept(outcome::complete);
+                    .handle((answer, failure) -> outcome.complete(failure == null ? answer : ReleaseOutcome.UNKNOWN));
         });
         return outcome;
     }

@@ -170,12 +170,12 @@ public final class LeaseHandle implements RenewableLease {
 
     /** Ends the lease, and releases it on a thread of the manager. The future completes on a thread that must not block. */
     public CompletableFuture<ReleaseOutcome> startRelease() {
-        return start(lease::release);
+        return AsyncReleases.start(lease, lease::release);
     }
 
     /** Like {@link #startRelease}, for a lease that the application never got. No work has run, so the minimum hold is ignored. */
     public CompletableFuture<ReleaseOutcome> startReleaseOfUnused() {
-        return start(lease::releaseNow);
+        return AsyncReleases.start(lease, lease::releaseNow);
     }
 
     /**
@@ -186,17 +186,10 @@ public final class LeaseHandle implements RenewableLease {
     }
 
     private ReleaseOutcome releaseAndAwait(Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
-        if (!callers().mustHandOff()) {
-            return Futures.resultOf(release.apply(lease.context().blockingSender()));
-        }
-        lease.state().end();
-        return callers().await(() -> AsyncReleases.startHere(lease, release));
-    }
-
-    private CompletableFuture<ReleaseOutcome> start(
-            Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
-        lease.state().end();
-        return callers().start(() -> AsyncReleases.start(lease, release));
+        return Futures.resultOf(
+                callers().mustHandOff()
+                        ? callers().awaitEnd(AsyncReleases.start(lease, release), () -> {})
+                        : release.apply(lease.context().blockingSender()));
     }
 
     private VirtualCallers callers() {

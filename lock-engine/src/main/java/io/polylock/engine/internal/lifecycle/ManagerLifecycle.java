@@ -43,8 +43,8 @@ public final class ManagerLifecycle {
     private final AtomicInteger trackedRequests = new AtomicInteger();
     private final AtomicLong trackedAnswers = new AtomicLong();
 
-    /** The calls of {@code acquireAll}, which hold locks between their waits. */
-    private final AtomicInteger callsWithSeveralLocks = new AtomicInteger();
+    /** The blocking calls that have not returned. They may hold locks between their waits, and while they wait for a carrier. */
+    private final AtomicInteger blockingCalls = new AtomicInteger();
 
     // Written inside the monitor, and read also by virtual threads, which must not enter it.
     private volatile int runningCalls;
@@ -78,24 +78,33 @@ public final class ManagerLifecycle {
     }
 
     /**
-     * Makes a closing manager wait until a call has released the locks that it has so far.
+     * Makes a closing manager wait until a call has returned, or has released the locks that it has so far. Takes no lock.
      *
      * @throws IllegalStateException if the manager is closed
      */
-    public synchronized void severalLocksStarted() {
-        requireOpen();
-        callsWithSeveralLocks.incrementAndGet();
+    public void blockingCallStarted() {
+        blockingCalls.incrementAndGet();
+        if (closing) {
+            blockingCallEnded();
+            throw closedException();
+        }
     }
 
-    public void severalLocksEnded() {
-        callsWithSeveralLocks.decrementAndGet();
-        closerPause.wake();
+    public void blockingCallEnded() {
+        blockingCalls.decrementAndGet();
+        wakeCloser();
+    }
+
+    private void wakeCloser() {
+        if (closing) {
+            closerPause.wake();
+        }
     }
 
     public synchronized void callEnded(Object call) {
         calls.remove(call);
         runningCalls = calls.size();
-        closerPause.wake();
+        wakeCloser();
     }
 
     /** Makes a closing manager wait for a request that no call waits for. */
@@ -125,7 +134,7 @@ public final class ManagerLifecycle {
 
     synchronized void leaseEnded(ActiveLease lease) {
         leases.remove(lease);
-        closerPause.wake();
+        wakeCloser();
     }
 
     public synchronized List<ActiveLease> leases() {
@@ -157,9 +166,7 @@ public final class ManagerLifecycle {
     }
 
     private synchronized boolean isIdle() {
-        return calls.isEmpty()
-                && callsWithSeveralLocks.get() == 0
-                && leases.stream().noneMatch(ActiveLease::isEnded);
+        return calls.isEmpty() && blockingCalls.get() == 0 && leases.stream().noneMatch(ActiveLease::isEnded);
     }
 
     /** Waits for the requests of {@link #track}. Returns true if some are left although others have been answered meanwhile. */

@@ -40,7 +40,8 @@ final class PostponedReleases {
         context.workers()
                 .after(
                         delay,
-                        () -> context.releaseLimiter()
+                        () -> context.asyncLane()
+                                .releaseLimiter()
                                 .execute(lease.slot(), () -> release(lease).thenRun(afterRelease)));
     }
 
@@ -60,24 +61,26 @@ final class PostponedReleases {
         var latest = Collections.max(holds, (one, other) -> Long.signum(one.getValue() - other.getValue()));
         CompletableFuture<?>[] others = holds.stream()
                 .filter(hold -> !hold.equals(latest))
-                .map(hold -> context.releaseLimiter()
+                .map(hold -> context.asyncLane()
+                        .releaseLimiter()
                         .submit(
                                 hold.getKey().slot(),
                                 () -> release(hold.getKey()).thenApply(_ -> true)))
                 .toArray(CompletableFuture<?>[]::new);
         return CompletableFuture.allOf(others)
-                .thenCompose(_ -> context.releaseLimiter()
+                .thenCompose(_ -> context.asyncLane()
+                        .releaseLimiter()
                         .submit(latest.getKey().slot(), () -> replace(latest.getKey(), latest.getValue())));
     }
 
     private CompletableFuture<?> release(ActiveLease lease) {
         dueNanos.remove(lease);
-        return leaseFactory.releaseOrUndo(context.asyncSender(), lease.slot(), lease.request());
+        return leaseFactory.releaseOrUndo(context.asyncLane().sender(), lease.slot(), lease.request());
     }
 
     private CompletableFuture<Acquisition> replace(ActiveLease lease, long endNanos) {
         Slot slot = lease.slot();
-        RequestSender sender = context.asyncSender();
+        RequestSender sender = context.asyncLane().sender();
         LockRequest old = lease.request();
         if (!slot.isRead()) {
             return sender.call(

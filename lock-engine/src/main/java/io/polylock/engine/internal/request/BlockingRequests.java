@@ -20,9 +20,6 @@ import java.util.function.Supplier;
  */
 public final class BlockingRequests {
 
-    /** For each server. So many fill the batches of a backend. */
-    public static final int THREADS = 64;
-
     private final VirtualCallers callers;
     private final ServerLimiters limiters;
     private final LockClock clock;
@@ -31,11 +28,10 @@ public final class BlockingRequests {
     /** The number of requests that have taken more than half of the timeout. */
     private final AtomicLong slowRequests = new AtomicLong();
 
-    /** @param threads returns a pool of {@link #THREADS} for each server */
-    public BlockingRequests(
-            Store store, VirtualCallers callers, Supplier<Executor> threads, LockClock clock, Duration answerWithin) {
+    /** @param limiters have a thread for each place */
+    public BlockingRequests(VirtualCallers callers, ServerLimiters limiters, LockClock clock, Duration answerWithin) {
         this.callers = callers;
-        this.limiters = new ServerLimiters(store, (_, _) -> THREADS, THREADS, threads);
+        this.limiters = limiters;
         this.clock = clock;
         this.answerWithin = answerWithin;
     }

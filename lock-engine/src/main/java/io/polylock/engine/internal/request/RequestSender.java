@@ -54,6 +54,11 @@ public final class RequestSender {
         return new RequestSender(store, requestThreads, Optional.of(virtualCallers));
     }
 
+    /** Returns a sender for several requests that must be in flight together. */
+    public RequestSender forSeveral() {
+        return new RequestSender(store, requestThreads, Optional.empty());
+    }
+
     public Store store() {
         return store;
     }
@@ -89,9 +94,14 @@ public final class RequestSender {
             return nonBlocking.apply(requestThreads.get());
         }
         boolean mayBlock = inFlight.get() < FEW_REQUESTS && callers.get().leaveQueue();
+        if (mayBlock) {
+            inFlight.incrementAndGet();
+            CompletableFuture<T> answer = Futures.of(blocking);
+            inFlight.decrementAndGet();
+            return answer;
+        }
+        CompletableFuture<T> answer = nonBlocking.apply(requestThreads.get());
         inFlight.incrementAndGet();
-        CompletableFuture<T> answer =
-                mayBlock ? Futures.of(blocking) : Futures.started(() -> nonBlocking.apply(requestThreads.get()));
         CompletableFuture<T> _ = answer.whenComplete((_, _) -> inFlight.decrementAndGet());
         return answer;
     }

@@ -69,10 +69,9 @@ public final class ServerLimiters {
         first.execute(slot.lockName(), age, () -> startOrMove(slot, first, age, task));
     }
 
-    /** Does the same, but starts the task on the calling thread if there is room and no other task waits. */
-    public void executeHere(Slot slot, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
-        RequestLimiter first = limiterOf(slot);
-        first.executeHere(slot.lockName(), age, () -> startOrMove(slot, first, age, task));
+    /** Starts a task on the calling thread. Returns false if its server has no room, or other tasks wait. */
+    public boolean tryExecuteHere(Slot slot, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
+        return limiterOf(slot).tryExecuteHere(slot.lockName(), age, task);
     }
 
     private CompletableFuture<?> startOrMove(

@@ -71,9 +71,11 @@ public final class RequestLimiter {
         startWaiting();
     }
 
-    /** Does the same, but starts the task on the calling thread if there is room and no other task waits. */
-    public void executeHere(LockName lock, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
-        takeIfFirst(lock, age, task).ifPresentOrElse(this::run, () -> execute(lock, age, task));
+    /** Starts a task on the calling thread. Returns false if there is no room, or other tasks wait. */
+    public boolean tryExecuteHere(LockName lock, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
+        Optional<Task> first = takeIfFirst(lock, age, task);
+        first.ifPresent(this::run);
+        return first.isPresent();
     }
 
     private synchronized Optional<Task> takeIfFirst(
@@ -198,11 +200,18 @@ public final class RequestLimiter {
         return Optional.empty();
     }
 
+    private static CompletableFuture<?> started(Task task) {
+        try {
+            return task.start.get();
+        } catch (Throwable e) { // Code in another JVM language may also throw checked exceptions.
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
     private void run(Task task) {
-        CompletableFuture<?> _ = Futures.started(() -> task.start.get().thenRun(() -> {}))
-                .whenComplete((_, _) -> {
-                    giveBack(task);
-                    startWaiting();
-                });
+        CompletableFuture<?> _ = started(task).whenComplete((_, _) -> {
+            giveBack(task);
+            startWaiting();
+        });
     }
 }

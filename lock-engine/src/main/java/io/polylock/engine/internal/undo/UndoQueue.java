@@ -231,12 +231,8 @@ public final class UndoQueue {
 
     // Questions of new requests
 
-    /** The number of further undos for a server that fit into the budget of asynchronous requests. May be negative. */
-    public int room(String server) {
-        return settings.budget() - count(server);
-    }
-
-    private synchronized int count(String server) {
+    /** The number of running undos for a server. */
+    public synchronized int count(String server) {
         return running.count(server);
     }
 

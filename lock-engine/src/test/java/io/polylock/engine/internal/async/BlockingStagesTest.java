@@ -2,12 +2,23 @@
 package io.polylock.engine.internal.async;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import io.polylock.DistributedLock;
+import io.polylock.Lease;
+import io.polylock.LockManager;
 import io.polylock.engine.internal.EngineFixture;
 import io.polylock.engine.internal.LogCapture;
+import io.polylock.memory.MemoryLockBackend;
+import io.polylock.memory.MemoryStore;
+import io.polylock.spi.LockClock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -44,17 +55,54 @@ class BlockingStagesTest {
     }
 
     @Test
-    void theThreadsAreLimitedAndTheLogSaysSoOnce() {
+    void moreBodiesThanPlatformThreadsBlockAtTheSameTime() {
         try (LogCapture log = new LogCapture()) {
-            var blocked = block(19);
+            var blocked = block(100);
 
-            fixture.clock.advance(Duration.ofSeconds(9));
-            assertThat(blocked).filteredOn(CompletableFuture::isDone).hasSize(18);
-            assertThat(log.messages())
-                    .filteredOn(message -> message.contains("all 18 threads"))
-                    .hasSize(1);
-            fixture.clock.advance(Duration.ofSeconds(2));
+            fixture.clock.advance(Duration.ofSeconds(7));
+
             assertThat(blocked).allMatch(CompletableFuture::isDone);
+            assertThat(log.messages()).isEmpty();
         }
+    }
+
+    @Test
+    void bodiesMayWaitForTheFuturesOfOtherLocks() {
+        try (LockManager locks = LockManager.of(MemoryLockBackend.of(MemoryStore.on(LockClock.system())))) {
+            Duration wait = Duration.ofMinutes(1);
+            List<CompletableFuture<Boolean>> ranOnVirtualThread = new ArrayList<>();
+            CountDownLatch allStarted = new CountDownLatch(100);
+            for (int i = 0; i < 100; i++) {
+                DistributedLock inner = locks.lock("invoices/" + i);
+                ranOnVirtualThread.add(locks.lock("orders/" + i).callAsync(wait, _ -> {
+                    allStarted.countDown();
+                    assertThat(assertDoesNotThrow(() -> allStarted.await(1, TimeUnit.MINUTES)))
+                            .isTrue();
+                    inner.acquireAsync(wait).join().close();
+                    return CompletableFuture.completedFuture(
+                            Thread.currentThread().isVirtual());
+                }));
+            }
+
+            assertThat(CompletableFuture.allOf(ranOnVirtualThread.toArray(CompletableFuture<?>[]::new)))
+                    .succeedsWithin(wait);
+            assertThat(ranOnVirtualThread).filteredOn(CompletableFuture::join).hasSize(100 - 18);
+        }
+    }
+
+    @Test
+    void moreLossActionsThanPlatformThreadsBlockAtTheSameTime() {
+        AtomicInteger started = new AtomicInteger();
+        Lease lease = fixture.acquire(fixture.lock.withoutRenewal());
+        for (int i = 0; i < 300; i++) {
+            lease.onLost(_ -> {
+                started.incrementAndGet();
+                fixture.blockFor(Duration.ofMinutes(1));
+            });
+        }
+
+        fixture.clock.advance(lease.remaining().plusSeconds(2));
+
+        assertThat(started).hasValue(300);
     }
 }

@@ -203,7 +203,8 @@ class CallAsyncTest {
 
     @Test
     void theWorkDoesNotStartWithALeaseThatWasLostBefore() {
-        assertThatWorkDoesNotStart(engineFixture.lock.withoutRenewal(), Duration.ZERO);
+        assertThatWorkDoesNotStart(
+                engineFixture.lock.withTtl(Duration.ofSeconds(1)).withoutRenewal(), Duration.ZERO);
     }
 
     @Test
@@ -213,7 +214,7 @@ class CallAsyncTest {
     }
 
     private void assertThatWorkDoesNotStart(DistributedLock lock, Duration sleep) {
-        for (int i = 0; i < 18; i++) { // the most threads for stages
+        for (int i = 0; i < 18; i++) { // The body waits for 1.6 s, until the pool has started these threads for stages.
             CompletableFuture<String> _ = engineFixture
                     .manager
                     .lock("blocks/" + i)

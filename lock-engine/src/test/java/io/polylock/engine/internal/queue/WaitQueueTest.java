@@ -20,6 +20,7 @@ import io.polylock.memory.MemoryLockBackend;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockName;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -69,6 +71,22 @@ class WaitQueueTest {
             engineFixture.clock.join(each, MINUTE);
         }
         assertThat(served).isSorted().hasSize(40);
+    }
+
+    @Test
+    void aCallThatPassesOthersLooksOnlyAtTheFrontOfTheQueue() {
+        WaitQueues queues = engineFixture.newWaitQueues();
+        Slot slot = Slot.first(new LockName(EngineFixture.NAME));
+        Waiter oldest = new Waiter(slot, LockOptions.DEFAULTS, -2_000, HOUR, () -> {});
+        List<Waiter> expired = LongStream.range(-1_000, 0)
+                .mapToObj(start -> new Waiter(slot, LockOptions.DEFAULTS, start, Duration.ZERO, () -> {}))
+                .toList();
+        expired.forEach(queues::join);
+
+        queues.join(oldest);
+        expired.subList(0, ReadLeases.MAX_READERS + 1).forEach(queues::leave);
+
+        assertThat(queues.nextStep(oldest)).isInstanceOf(WaitStep.Ask.class);
     }
 
     @Test
