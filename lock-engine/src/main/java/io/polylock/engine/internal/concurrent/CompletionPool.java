@@ -90,7 +90,7 @@ public final class CompletionPool implements Executor {
             callers.execute(() -> execute(action));
             return;
         }
-        Task task = new Task(action, clock.nanoTime(), new AtomicBoolean(), new AtomicBoolean());
+        Task task = FullHeap.get(() -> new Task(action, clock.nanoTime(), new AtomicBoolean(), new AtomicBoolean()));
         boolean mustWait = unfinished.incrementAndGet() > threads;
         Runnable start = FullHeap.repeating(() -> {
             pool.execute(FullHeap.repeating(() -> run(task)));
@@ -99,7 +99,7 @@ public final class CompletionPool implements Executor {
                 overflowIfFull();
             }
         });
-        add(task);
+        FullHeap.repeat(() -> add(task));
         start.run();
     }
 
