@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Checks that calls get an open lock and end in time, and that each failure and each loss has a cause. */
@@ -129,15 +130,24 @@ final class ProgressCheck {
         List<List<String>> alternatives = call.locks.size() > 1
                 ? List.of(slotsOf(call))
                 : slotsOf(call).stream().map(List::of).toList();
+        Predicate<Grant> excludes = grant -> !passesReaders || grant.mode != LockMode.READ;
         for (List<String> slots : alternatives) {
-            for (Ledger.Gap gap :
-                    world.ledger.gaps(slots, grant -> !passesReaders || grant.mode != LockMode.READ, start)) {
+            for (Ledger.Gap gap : world.ledger.gaps(slots, excludes, start)) {
                 long open = gap.end() - gap.start();
-                if (open > allowedTime(call, gap) + SLACK) {
+                if (open > allowedTime(call, gap) + SLACK && !waitsForOneOf(slots, excludes, start, call, gap)) {
                     fail(call, gap.start(), "waits while " + slots + " is open to it for " + World.millis(open));
                 }
             }
         }
+    }
+
+    /** The last lock that has become free need not be the one for which an acquireAll waits, and whose end it may notice late. */
+    private boolean waitsForOneOf(
+            List<String> slots, Predicate<Grant> excludes, long start, Call call, Ledger.Gap ofAll) {
+        return slots.stream()
+                .flatMap(slot -> world.ledger.gaps(List.of(slot), excludes, start).stream())
+                .filter(gap -> gap.start() <= ofAll.start() && gap.end() >= ofAll.end())
+                .anyMatch(gap -> ofAll.end() - gap.start() <= allowedTime(call, gap) + SLACK);
     }
 
     private boolean hasWriterInItsQueue(Call reader) {
