@@ -90,7 +90,7 @@ public final class Engine {
         Checks.answerWithin(timeLimit);
         lifecycle.requireOpen();
         Optional<Inspection> inspection = context.feature(Inspection.class);
-        context.blockingRequests().run(Slot.first(PING), () -> {
+        context.pings().run(Slot.first(PING), () -> {
             if (inspection.isPresent()) {
                 inspection.get().inspect(PING, timeLimit);
             } else {

@@ -194,14 +194,19 @@ public final class AsyncAcquire {
     }
 
     /**
-     * Does the same, and carries out the first run on the calling thread if its server has room.
+     * Does the same for a virtual thread. The first run may block its thread, so it starts only when the caller has the future. It needs no
+     * timer if its server has room.
      *
      * @throws IllegalStateException if the manager is closed
      */
-    public void startHere() {
+    public void startForVirtualThread() {
         join();
-        if (unhandledWakeUps.getAndIncrement() == 0 && !tryRunHere()) {
-            queueRun();
+        if (unhandledWakeUps.getAndIncrement() == 0) {
+            caller.lane.steps().execute(() -> {
+                if (!tryRunHere()) {
+                    queueRun();
+                }
+            });
         }
     }
 
@@ -213,10 +218,11 @@ public final class AsyncAcquire {
     private void join() {
         calls.firstConnection().callStarted();
         calls.lifecycle().callStarted(this, this::failClosed);
-        CompletableFuture<Lease> _ = caller.future.whenComplete((_, _) -> {
+        var _ = caller.future.handle((_, _) -> {
             if (!hasWaitEnded.get()) {
                 context.virtualCallers().execute(this::endWait);
             }
+            return true;
         });
         steps.join();
     }

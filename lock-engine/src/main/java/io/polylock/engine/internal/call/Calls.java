@@ -41,12 +41,10 @@ public final class Calls {
     /** Makes one attempt. Returns empty if other owners hold the lock or all its permits. */
     public Optional<Lease> tryAcquire(LockName name, LockOptions options) throws InterruptedException {
         check(name, options, Duration.ZERO);
-        try {
-            return Optional.of(publishingFailure(
-                    name, EventPublisher.NONE, () -> await(name, options, Duration.ZERO, Duration.ZERO)));
-        } catch (LockTimeoutException taken) {
-            return Optional.empty();
-        }
+        Waiter.Origin origin = Waiter.Origin.ofTry(context.nanoTime());
+        List<LeaseHandle> lease =
+                publishingFailure(name, EventPublisher.NONE, () -> await(name, options, Duration.ZERO, origin));
+        return lease.isEmpty() ? Optional.empty() : Optional.of(lease.getFirst());
     }
 
     /** Waits for the lock. */
@@ -64,17 +62,31 @@ public final class Calls {
             throws InterruptedException {
         check(name, options, wait);
         requireRoom(name);
-        return publishingFailure(name, context.eventPublisher(), () -> await(name, options, wait, leastFirstTimeLimit));
+        Waiter.Origin origin = Waiter.Origin.ofCall(context.nanoTime(), leastFirstTimeLimit, Waiter.Start.IN_TIME);
+        return publishingFailure(name, context.eventPublisher(), () -> await(name, options, wait, origin))
+                .getFirst();
     }
 
-    private LeaseHandle await(LockName name, LockOptions options, Duration wait, Duration leastFirstTimeLimit)
+    private List<LeaseHandle> await(LockName name, LockOptions options, Duration wait, Waiter.Origin origin)
             throws InterruptedException {
         long startNanos = context.nanoTime();
-        Waiter.Origin origin = Waiter.Origin.ofCall(startNanos, leastFirstTimeLimit, Waiter.Start.IN_TIME);
-        BlockingCalls.Attempt attempt =
-                (time, waits) -> waits.forLock(name, options, time, origin.after(context.nanoTime() - startNanos))
-                        .thenApply(List::of);
-        return blockingCalls.run(name, wait, options.minValidity(), attempt).getFirst();
+        return blockingCalls.run(
+                name,
+                wait,
+                options.minValidity(),
+                (time, waits) ->
+                        asList(waits.forLock(name, options, time, origin.after(context.nanoTime() - startNanos))));
+    }
+
+    /** Passes a failure on as it is, because a stage would wrap it in an exception with a further stack trace. */
+    private static CompletableFuture<List<LeaseHandle>> asList(CompletableFuture<LeaseHandle> wait) {
+        CompletableFuture<List<LeaseHandle>> leases = new CompletableFuture<>();
+        CompletableFuture<Boolean> _ = wait.handle((lease, failure) -> switch (failure) {
+            case null -> leases.complete(List.of(lease));
+            case SingleAttempt.Taken _ -> leases.complete(List.of());
+            default -> leases.completeExceptionally(failure);
+        });
+        return leases;
     }
 
     /**

@@ -23,6 +23,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** The steps of a call with a wait of zero, which skips the queue. Its waiter has the timeout of a request. */
 public final class SingleAttempt implements AcquireSteps {
 
+    /** Ends the steps of {@code tryAcquire} if the lock is taken. It never reaches the application. */
+    static final class Taken extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        Taken() {
+            super("the lock is taken", null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
+        }
+    }
+
     private final EngineContext context;
     private final Waiter waiter;
     private final SlotSearch search;
@@ -75,8 +84,10 @@ public final class SingleAttempt implements AcquireSteps {
         if (result.isEmpty()) {
             return search.unfinished();
         }
-        return new Progress.Done(
-                lease(waiter.name(), result.get()).orElseThrow(() -> search.timeoutException(waiter, Duration.ZERO)));
+        return new Progress.Done(lease(waiter.name(), result.get())
+                .orElseThrow(() -> waiter.origin().miss() == Waiter.Miss.EMPTY
+                        ? new Taken()
+                        : search.timeoutException(waiter, Duration.ZERO)));
     }
 
     @Override
@@ -92,7 +103,7 @@ public final class SingleAttempt implements AcquireSteps {
     private LockBackendException notSent() {
         return new LockBackendException(
                 Outcome.NOT_APPLIED,
-                "lock '" + waiter.name() + "': the store did not answer the asynchronous calls before this one within "
+                "lock '" + waiter.name() + "': the store did not answer the calls before this one within "
                         + DurationText.exact(context.answerWithin()));
     }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.engine.internal.call;
 
-import io.polylock.Lease;
 import io.polylock.engine.internal.acquire.CallContext;
 import io.polylock.engine.internal.async.AsyncAcquire;
 import io.polylock.engine.internal.common.LockOptions;
@@ -38,22 +37,26 @@ final class ThreadlessWaits implements Waits {
                 wakeUp -> factory.newWaiter(name, options, wait, origin, wakeUp),
                 waiter -> factory.newSteps(waiter, wait, lane().sender()));
         CompletableFuture<LeaseHandle> result = new CompletableFuture<>();
-        CompletableFuture<Lease> _ = acquire.future().whenComplete((lease, failure) -> {
+        var _ = acquire.future().handle((lease, failure) -> {
             if (failure == null) {
                 result.complete((LeaseHandle) lease);
             } else if (acquire.future().isCancelled()) {
-                // The caller may ask again at once, and must not find the lock taken by this request.
-                var _ = acquire.finished()
+                // The caller may ask again at once, and should not find the lock taken by this request. But it does not
+                // wait for a silent store.
+                var _ = forAll(
+                                List.of(acquire.finished()),
+                                calls.engine().answerWithin().dividedBy(10))
                         .thenRun(() -> result.completeExceptionally(Interrupts.of("while waiting for", name)));
             } else {
                 result.completeExceptionally(failure);
             }
+            return true;
         });
         current = Optional.of(acquire);
         if (isInterrupted) {
             acquire.future().cancel(false);
         }
-        acquire.startHere();
+        acquire.startForVirtualThread();
         return result;
     }
 

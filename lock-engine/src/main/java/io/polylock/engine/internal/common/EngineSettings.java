@@ -65,7 +65,7 @@ public record EngineSettings(
      *
      * @param callbacks for loss actions, and as many again to complete futures
      * @param asyncRequests for the blocking acquire requests of asynchronous calls, and as many again for their releases, on each server
-     * @param virtualRequests the same for the calls of virtual threads. Their other requests, such as extensions, have twice as many
+     * @param virtualRequests the same for the calls of virtual threads, whose threads exist only while so many requests are in flight. Their other requests, such as extensions, have twice as many
      * @param asyncSteps for the steps of asynchronous calls and undos, which never block
      * @param renewals for each server, kind of renewal, and magnitude of its timeout
      * @param subscriptions for subscriptions to release signals
@@ -80,7 +80,7 @@ public record EngineSettings(
             new Handovers(
                     16, Duration.ofMillis(50), Duration.ofMillis(5), Duration.ofMillis(500), Duration.ofSeconds(15)),
             new Undo(Duration.ofMillis(50), Duration.ofSeconds(2), 1_024, 16_384),
-            new Threads(2, 8, 32, 2, 4, 4));
+            new Threads(2, 8, 256, 2, 4, 4));
 
     /** The drift for a TTL in nanoseconds, rounded up. */
     public long driftNanos(Duration ttl) {

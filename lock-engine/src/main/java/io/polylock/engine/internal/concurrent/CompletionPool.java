@@ -9,7 +9,6 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.LinkedList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,8 +20,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <ol>
  *   <li>A few platform threads run the tasks in their order.
  *   <li>The pool adds spare threads in each interval in which its oldest task has waited for a whole one.
- *   <li>While all of these are busy, each waiting task also gets a virtual thread. That takes the task only when it runs, so a platform
- *       thread that is free earlier still can.
+ *   <li>While all of these are busy, the oldest task gets a virtual thread. That takes the task only when it runs, so a platform
+ *       thread that is free earlier still can. Only then the next one starts, so that the application's virtual threads keep their turns.
  * </ol>
  */
 public final class CompletionPool implements Executor {
@@ -48,7 +47,7 @@ public final class CompletionPool implements Executor {
     }
 
     /** The thread that sets {@code isTaken} runs the action. */
-    private record Task(Runnable action, long sinceNanos, AtomicBoolean isTaken, AtomicBoolean hasVirtualThread) {}
+    private record Task(Runnable action, long sinceNanos, AtomicBoolean isTaken) {}
 
     private final Job job;
     private final LockClock clock;
@@ -69,6 +68,7 @@ public final class CompletionPool implements Executor {
 
     private final AtomicInteger unfinished = new AtomicInteger();
     private final AtomicInteger spareThreads = new AtomicInteger();
+    private final AtomicBoolean isVirtualThreadStarting = new AtomicBoolean();
     private final AtomicBoolean checkPlanned = new AtomicBoolean();
 
     public CompletionPool(Job job, LockClock clock, SafeTimer timer, VirtualCallers callers, int threads) {
@@ -90,7 +90,7 @@ public final class CompletionPool implements Executor {
             callers.execute(() -> execute(action));
             return;
         }
-        Task task = FullHeap.get(() -> new Task(action, clock.nanoTime(), new AtomicBoolean(), new AtomicBoolean()));
+        Task task = FullHeap.get(() -> new Task(action, clock.nanoTime(), new AtomicBoolean()));
         boolean mustWait = unfinished.incrementAndGet() > threads;
         Runnable start = FullHeap.repeating(() -> {
             pool.execute(FullHeap.repeating(() -> run(task)));
@@ -203,29 +203,32 @@ public final class CompletionPool implements Executor {
     // Virtual threads
 
     private void overflowIfFull() {
-        if (spareThreads.get() >= job.mostSpareThreads) {
-            BestEffort.isolate(Level.DEBUG, "no virtual thread for stages", () -> starter.execute(this::overflow));
+        if (spareThreads.get() >= job.mostSpareThreads && isVirtualThreadStarting.compareAndSet(false, true)) {
+            startOrGiveUp(starter, this::startVirtualThread);
         }
     }
 
-    private void overflow() {
-        for (Task task : withoutVirtualThread()) {
-            task.hasVirtualThread.set(BestEffort.isolate(
-                    Level.DEBUG,
-                    "no virtual thread for stages",
-                    () -> virtualThreads.execute(() -> {
-                        if (!task.isTaken.getAndSet(true)) {
-                            finish(task);
-                        }
-                    })));
+    private void startVirtualThread() {
+        FullHeap.get(this::oldest)
+                .ifPresentOrElse(
+                        task -> startOrGiveUp(virtualThreads, () -> runOnVirtualThread(task)),
+                        () -> isVirtualThreadStarting.set(false));
+    }
+
+    /** The next check tries again. */
+    private void startOrGiveUp(Executor executor, Runnable step) {
+        if (!BestEffort.isolate(Level.DEBUG, "no virtual thread for stages", () -> executor.execute(step))) {
+            isVirtualThreadStarting.set(false);
         }
     }
 
-    /** Returns the newest tasks in their order. */
-    private synchronized List<Task> withoutVirtualThread() {
-        return waiting.reversed().stream()
-                .takeWhile(task -> !task.hasVirtualThread.get())
-                .toList()
-                .reversed();
+    private void runOnVirtualThread(Task task) {
+        boolean isOwn = !task.isTaken.getAndSet(true);
+        isVirtualThreadStarting.set(false);
+        BestEffort.isolate(
+                Level.DEBUG, "no further virtual thread for stages", () -> callers.execute(this::overflowIfFull));
+        if (isOwn) {
+            finish(task);
+        }
     }
 }

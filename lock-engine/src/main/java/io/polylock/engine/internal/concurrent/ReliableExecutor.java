@@ -5,6 +5,7 @@ import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 
 /**
  * Runs tasks that must not be lost on a thread pool: loss actions and completions of futures. If the JVM cannot start a
@@ -24,8 +25,17 @@ public final class ReliableExecutor implements Executor {
 
     /** Creates a pool as {@link LockClock.Workers#lane} does, also after the workers were closed. */
     public static Executor of(LockClock.Workers workers, String name, int threads, SafeTimer timer) {
+        return of(() -> workers.lane(name, threads), timer);
+    }
+
+    /** Does the same for {@link LockClock.Workers#unlimitedLane}, which starts a thread only if none is idle. */
+    public static Executor unlimited(LockClock.Workers workers, String name, SafeTimer timer) {
+        return of(() -> workers.unlimitedLane(name), timer);
+    }
+
+    private static Executor of(Supplier<Executor> newPool, SafeTimer timer) {
         try {
-            return new ReliableExecutor(workers.lane(name, threads), timer);
+            return new ReliableExecutor(newPool.get(), timer);
         } catch (RejectedExecutionException closed) {
             return Runnable::run;
         }

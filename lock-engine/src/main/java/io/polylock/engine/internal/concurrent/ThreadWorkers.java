@@ -41,12 +41,16 @@ public final class ThreadWorkers implements LockClock.Workers {
             FullHeap.awaitRoom();
             task.run();
         });
+        return withoutWaitForLog(name, pool);
+    }
+
+    private static Executor withoutWaitForLog(String name, Executor pool) {
         return URGENT.stream().anyMatch(name::startsWith) ? task -> pool.execute(SafeLog.withoutBlocking(task)) : pool;
     }
 
     @Override
     public Executor unlimitedLane(String name) {
-        return daemonThreadPools.openUnlimited(name);
+        return withoutWaitForLog(name, daemonThreadPools.openUnlimited(name));
     }
 
     @Override

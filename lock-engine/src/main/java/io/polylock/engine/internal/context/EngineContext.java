@@ -22,7 +22,7 @@ import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 /**
  * The services that all calls and leases of one manager share.
@@ -31,6 +31,7 @@ import java.util.function.BiFunction;
  * @param callbackPool runs the loss actions of the application
  * @param futureCompleter completes the futures of the application
  * @param finisher has the tasks that a closing manager must not drop, because futures would never complete
+ * @param pings are apart from the other blocking requests, because their timeout may be much shorter
  * @param blockingSender sends requests on the calling thread
  * @param asyncLane runs asynchronous calls; its sender never blocks
  * @param virtualLane runs the calls for which virtual threads wait
@@ -51,6 +52,7 @@ public record EngineContext(
         FutureCompleter finisher,
         VirtualCallers virtualCallers,
         BlockingRequests blockingRequests,
+        BlockingRequests pings,
         RequestSender blockingSender,
         CallLane asyncLane,
         CallLane virtualLane) {
@@ -67,12 +69,13 @@ public record EngineContext(
         VirtualCallers callers = new VirtualCallers(clock, timer);
         WarningLog warnings =
                 new WarningLog("the store", clock, workers, ReliableExecutor.of(workers, "warning", 1, timer));
-        BiFunction<String, Integer, ServerLimiters> requestThreads = (name, count) -> new ServerLimiters(
-                store, (_, _) -> count, count, () -> finisher.on(ReliableExecutor.of(workers, name, count, timer)));
 
         // A blocking backend has a thread for each place of the acquire requests, the releases and the undos.
-        RequestSender sender =
-                RequestSender.nonBlocking(store, requestThreads.apply("request", 2 * threads.asyncRequests() + 1));
+        int requestThreads = 2 * threads.asyncRequests() + 1;
+        Supplier<Executor> requestPool =
+                () -> finisher.on(ReliableExecutor.of(workers, "request", requestThreads, timer));
+        RequestSender sender = RequestSender.nonBlocking(
+                store, new ServerLimiters(store, (_, _) -> requestThreads, requestThreads, requestPool));
         UndoQueue undos = new UndoQueue(
                 sender, stepPool, clock, workers, settings.undo(), options.answerWithin(), events, warnings);
         CallLane asyncLane = CallLane.of(
@@ -83,9 +86,11 @@ public record EngineContext(
                 threads.asyncRequests());
 
         int callerThreads = 2 * threads.virtualRequests();
-        RequestSender callerSender = RequestSender.nonBlocking(
-                        store, requestThreads.apply("caller-request", callerThreads))
-                .forCallsOf(callers);
+        Executor callerPool = finisher.on(ReliableExecutor.unlimited(workers, "caller-request", timer));
+        Supplier<ServerLimiters> callerRequests =
+                () -> new ServerLimiters(store, (_, _) -> callerThreads, callerThreads, () -> callerPool);
+        RequestSender callerSender =
+                RequestSender.nonBlocking(store, callerRequests.get()).forCallsOf(callers);
         CallLane virtualLane = CallLane.of(
                 callers::add,
                 callers::add,
@@ -107,8 +112,8 @@ public record EngineContext(
                 new CompletionPool(CompletionPool.Job.STAGES, clock, timer, callers, threads.callbacks()),
                 finisher,
                 callers,
-                new BlockingRequests(
-                        callers, requestThreads.apply("caller-blocking", callerThreads), clock, options.answerWithin()),
+                new BlockingRequests(callers, callerRequests.get(), clock, options.answerWithin()),
+                new BlockingRequests(callers, callerRequests.get(), clock, options.answerWithin()),
                 RequestSender.blocking(store),
                 asyncLane,
                 virtualLane);

@@ -69,7 +69,8 @@ public final class ManagerLifecycle {
 
     /** Throws {@link LockBackendException} if too many calls wait already. */
     public void requireRoom(LockName name) {
-        if (runningCalls >= maxCalls) {
+        // The call of a virtual thread is registered only when another thread has started it.
+        if (Math.max(runningCalls, blockingCalls.get()) >= maxCalls) {
             throw new LockBackendException(
                     LockBackendException.Outcome.NOT_APPLIED,
                     "lock '" + name + "' was not requested, because " + maxCalls

@@ -35,6 +35,13 @@ public final class Waiter {
         LATE
     }
 
+    /** What a call with a wait of zero gets if the lock is taken. */
+    public enum Miss {
+        TIMEOUT,
+        /** The call returns no lease, so it must not pay for an exception with a stack trace. */
+        EMPTY
+    }
+
     /**
      * What a waiter knows before it joins a queue.
      *
@@ -48,11 +55,28 @@ public final class Waiter {
             Optional<AttemptResult> lastResult,
             Duration leastFirstTimeLimit,
             Duration timeBefore,
-            Start start) {
+            Start start,
+            Miss miss) {
 
         public static Origin ofCall(long startNanos, Duration leastFirstTimeLimit, Start start) {
             return new Origin(
-                    Recipient.startedAt(startNanos), Optional.empty(), leastFirstTimeLimit, Duration.ZERO, start);
+                    Recipient.startedAt(startNanos),
+                    Optional.empty(),
+                    leastFirstTimeLimit,
+                    Duration.ZERO,
+                    start,
+                    Miss.TIMEOUT);
+        }
+
+        /** The origin of {@code tryAcquire}. */
+        public static Origin ofTry(long startNanos) {
+            return new Origin(
+                    Recipient.startedAt(startNanos),
+                    Optional.empty(),
+                    Duration.ZERO,
+                    Duration.ZERO,
+                    Start.IN_TIME,
+                    Miss.EMPTY);
         }
 
         /**
@@ -60,12 +84,12 @@ public final class Waiter {
          * whether the store answers.
          */
         public static Origin onBehalfOf(Recipient recipient, Optional<AttemptResult> lastResult) {
-            return new Origin(recipient, lastResult, Duration.ZERO, Duration.ZERO, Start.LATE);
+            return new Origin(recipient, lastResult, Duration.ZERO, Duration.ZERO, Start.LATE, Miss.TIMEOUT);
         }
 
         /** The origin of a wait whose call has already waited for this time. */
         public Origin after(long nanos) {
-            return new Origin(recipient, lastResult, leastFirstTimeLimit, timeBefore.plusNanos(nanos), start);
+            return new Origin(recipient, lastResult, leastFirstTimeLimit, timeBefore.plusNanos(nanos), start, miss);
         }
     }
 

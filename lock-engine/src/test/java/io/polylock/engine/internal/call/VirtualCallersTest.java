@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -192,6 +193,83 @@ class VirtualCallersTest {
     }
 
     @Test
+    void hundredsOfExtensionsAreInFlightTogetherAndDelayNoPing() {
+        CountDownLatch inFlight = new CountDownLatch(512);
+        CompletableFuture<Boolean> answered = new CompletableFuture<>();
+        LockBackend slow = new DelegatingBackend(MemoryLockBackend.of(store)) {
+            @Override
+            public Ownership renew(LockRequest request) {
+                inFlight.countDown();
+                answered.join();
+                return super.renew(request);
+            }
+        };
+        try (LockManager locks = LockManager.of(slow, options)) {
+            try {
+                for (int i = 0; i < 600; i++) {
+                    DistributedLock lock = locks.lock("a/" + i).withTtl(Duration.ofHours(1));
+                    var _ = onVirtualThread(() -> {
+                        lock.run(WAIT, lock::extend);
+                        return true;
+                    });
+                }
+                assertThat(assertDoesNotThrow(() -> inFlight.await(1, TimeUnit.MINUTES)))
+                        .isTrue();
+
+                assertThat(onVirtualThread(() -> {
+                            locks.ping(WAIT);
+                            return true;
+                        }))
+                        .succeedsWithin(WAIT);
+            } finally {
+                answered.complete(true);
+            }
+        }
+    }
+
+    @Test
+    void anInterruptEndsTheCallWhileTheStoreIsSilent() {
+        CompletableFuture<Thread> caller = new CompletableFuture<>();
+        CompletableFuture<Boolean> answered = new CompletableFuture<>();
+        LockBackend silent = new DelegatingBackend(MemoryLockBackend.of(store)) {
+            @Override
+            public Acquisition tryAcquire(LockRequest request) {
+                caller.join().interrupt();
+                answered.join();
+                return super.tryAcquire(request);
+            }
+        };
+        try (LockManager locks = LockManager.of(silent, options.withAnswerWithin(Duration.ofSeconds(5)))) {
+            try {
+                assertThat(onVirtualThread(() -> {
+                            caller.complete(Thread.currentThread());
+                            return locks.lock("a").acquire(WAIT);
+                        }))
+                        .failsWithin(WAIT)
+                        .withThrowableThat()
+                        .withCauseInstanceOf(InterruptedException.class);
+            } finally {
+                answered.complete(true);
+            }
+        }
+    }
+
+    @Test
+    void aBurstDoesNotPassTheLimitOfWaitingCalls() throws Exception {
+        try (LockManager locks = LockManager.of(MemoryLockBackend.of(store), options.withMaxWaitingCalls(100));
+                Lease _ = other.lock("a").acquire(WAIT)) {
+            int atTheSameMoment = Runtime.getRuntime().availableProcessors();
+            CountDownLatch refused = new CountDownLatch(5_000 - 100 - atTheSameMoment);
+            for (int i = 0; i < 5_000; i++) {
+                var _ = onVirtualThread(() -> locks.lock("a").acquire(Duration.ofHours(1)))
+                        .whenComplete((_, _) -> refused.countDown());
+            }
+
+            assertThat(refused.await(1, TimeUnit.MINUTES)).isTrue();
+        }
+    }
+
+    @Test
     void extensionsThatWaitBehindThoseOfASilentStoreFailWithoutARequest() {
         Duration timeout = Duration.ofMillis(300);
         AtomicInteger sent = new AtomicInteger();
@@ -204,7 +282,7 @@ class VirtualCallersTest {
             }
         };
         try (LockManager locks = LockManager.of(silent, options.withAnswerWithin(timeout))) {
-            List<Lease> leases = IntStream.range(0, 2_000)
+            List<Lease> leases = IntStream.range(0, 6_000)
                     .mapToObj(i -> assertDoesNotThrow(() ->
                             locks.lock("a/" + i).withTtl(Duration.ofHours(1)).acquire(WAIT)))
                     .toList();
