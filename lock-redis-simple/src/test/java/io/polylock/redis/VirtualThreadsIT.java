@@ -92,7 +92,8 @@ class VirtualThreadsIT {
             assertThat(failures).isEmpty();
             assertThat(overlaps).hasValue(0);
             assertThat(done.get() + interrupted.get()).isEqualTo(THREADS);
-            assertThat(most.get()).isBetween(1, 20);
+            // A hand-over in flight occupies a platform thread, and a waiting call none.
+            assertThat(most.get()).isBetween(1, LOCKS + 50);
             awaitNoLocks(redis);
         } finally {
             watch.shutdownNow();
