@@ -6,7 +6,7 @@ CREATE TABLE IF NOT EXISTS polylock_fence (
     name       VARBINARY(1020) NOT NULL PRIMARY KEY,
     -- the largest fencing token that has claimed the row
     token      BIGINT          NOT NULL,
-    -- counts the claims, so that a snapshot differs from the row even if the same lease has committed again
+    -- counts the commits, so that each of them writes the row
     claims     BIGINT          NOT NULL DEFAULT 0,
     -- the time in seconds since 1970 after which a cleanup may delete the row
     keep_until BIGINT          NOT NULL

@@ -6,17 +6,17 @@ import io.polylock.Leases;
 import io.polylock.LockManager;
 import io.polylock.jdbc.Fence;
 import io.polylock.servers.RedisServer;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -48,12 +48,13 @@ record Transfers(String databaseUrl, String redisUrl, Duration time) implements 
                 openAccounts(sql);
                 double rowLocks = rate((payer, payee) ->
                         transaction.executeWithoutResult(status -> book(sql, payer, payee, " FOR UPDATE")));
-                double unfenced = rate(locked(locks, transaction, sql, leases -> {}));
-                double fenced = rate(locked(
-                        locks,
-                        transaction,
-                        sql,
-                        leases -> fence.claimFirst(DataSourceUtils.getConnection(pool), WAIT, leases.all())));
+                double unfenced = rate((payer, payee) -> {
+                    try (Leases _ = locks.acquireAll(lockNames(payer, payee), WAIT)) {
+                        transaction.executeWithoutResult(status -> book(sql, payer, payee, ""));
+                    }
+                });
+                double fenced = rate((payer, payee) -> fence.run(
+                        locks, lockNames(payer, payee), WAIT, connection -> book(on(connection), payer, payee, "")));
                 if (!Objects.equals(
                         sql.queryForObject("SELECT sum(cents) FROM polylock_bench_account", Long.class), 0L)) {
                     throw new IllegalStateException("a transfer has lost an update");
@@ -71,16 +72,12 @@ record Transfers(String databaseUrl, String redisUrl, Duration time) implements 
                 + IntStream.range(0, ACCOUNTS).mapToObj(id -> "(" + id + ", 0)").collect(Collectors.joining(", ")));
     }
 
-    private static Transfer locked(
-            LockManager locks, TransactionTemplate transaction, JdbcTemplate sql, Consumer<Leases> claim) {
-        return (payer, payee) -> {
-            try (Leases leases = locks.acquireAll(List.of("accounts/" + payer, "accounts/" + payee), WAIT)) {
-                transaction.executeWithoutResult(status -> {
-                    claim.accept(leases);
-                    book(sql, payer, payee, "");
-                });
-            }
-        };
+    private static List<String> lockNames(int payer, int payee) {
+        return List.of("accounts/" + payer, "accounts/" + payee);
+    }
+
+    private static JdbcTemplate on(Connection connection) {
+        return new JdbcTemplate(new SingleConnectionDataSource(connection, /* suppressClose= */ true));
     }
 
     /** The payer has the smaller id. */

@@ -63,7 +63,8 @@ class ArchitectureTest {
             "io.polylock.redis.FencedWrites",
             "io.polylock.jdbc.FencedRows",
             "io.polylock.jdbc.Fence",
-            "io.polylock.jdbc.Claim",
+            "io.polylock.jdbc.Fence$Action",
+            "io.polylock.jdbc.Fence$Work",
             "io.polylock.jdbc.FencedTransactions",
             "io.polylock.jdbc.ClaimRefusedException");
 
@@ -288,7 +289,6 @@ class ArchitectureTest {
                 .containsOnly(
                         "DriverValue",
                         "DruidPool",
-                        "FailoverProxy",
                         "ForkedShell",
                         "LateWork",
                         "LoadedCollection",

@@ -6,7 +6,7 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.util.Objects;
 
-/** Wraps a connection to change what HikariCP does with it. */
+/** Wraps a connection to change what its user does with it. */
 public final class ConnectionProxy {
 
     private ConnectionProxy() {}
