@@ -109,8 +109,7 @@ final class Claims {
             try {
                 return table.raise(connection, rows);
             } catch (SQLException e) {
-                if (!table.failureOf(e).isConflict()
-                        || connection.deadline().hasPassed()) {
+                if (!table.failureOf(e).isConflict() || connection.deadline().hasPassed()) {
                     throw e;
                 }
             }

@@ -101,8 +101,8 @@ public @interface Locked {
     ReleaseAfter releaseAfter() default ReleaseAfter.CALLER_TRANSACTION;
 
     /**
-     * Returns whether {@code polylock.fence} covers this lock. Set it to false for a lock that guards no SQL data of its caller's
-     * transaction, such as one around a call to another system.
+     * Returns whether the lock guards data. Set it to false for a lock around a call to another system or an atomic {@code UPDATE}. Then
+     * {@code polylock.fence} does not cover it, and the starter does not refuse it in a transaction that has read before.
      */
     boolean fenced() default true;
 

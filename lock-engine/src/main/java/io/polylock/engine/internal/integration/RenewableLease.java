@@ -2,9 +2,11 @@
 package io.polylock.engine.internal.integration;
 
 import io.polylock.Lease;
+import io.polylock.LockException;
 import java.time.Duration;
+import java.util.List;
 
-/** The renewal of a lease. Each lease of a manager has this type. */
+/** What the integrations need of a lease. Each lease of a manager has this type. */
 public interface RenewableLease extends Lease {
 
     /** Returns whether the manager renews the lease. */
@@ -17,4 +19,15 @@ public interface RenewableLease extends Lease {
      * @throws io.polylock.LockBackendException if the store did not answer or refused the request, and the lease is still held
      */
     void renewNow(Duration wait) throws InterruptedException;
+
+    /**
+     * Renews those of the leases that belong to the manager of this one, in as few requests as the store allows. A lease is lost afterwards
+     * if the store does not have it. After a request without an answer, the remaining leases are not renewed.
+     *
+     * @return the leases of other managers
+     */
+    List<RenewableLease> renewTogether(List<RenewableLease> leases);
+
+    /** Tells the listeners and the log that a step after the grant, such as a claim of the fence, has failed the call of this lease. */
+    void reportFailure(LockException failure);
 }

@@ -2,6 +2,9 @@
 package io.polylock.engine.internal.lease;
 
 import io.polylock.Lease;
+import io.polylock.LockBackendException;
+import io.polylock.LockException;
+import io.polylock.LockTimeoutException;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.engine.internal.common.LockOptions;
@@ -12,6 +15,7 @@ import io.polylock.engine.internal.lease.LeaseState.Phase;
 import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.engine.internal.support.FullHeap;
+import io.polylock.internal.Checks;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.lang.System.Logger.Level;
@@ -321,6 +325,24 @@ public final class ActiveLease {
     private void warnOfLoss(LossCause cause) {
         String detail = cause == LossCause.CLOSED ? " (its manager or leadership was closed before its release)" : "";
         context.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause + detail);
+    }
+
+    /** A refusal counts as a failure of the store, which has given a token that is outdated. */
+    void reportFailure(LockException failure) {
+        if (failure instanceof LockTimeoutException timeout) {
+            eventPublisher.timedOut(slot.lockName(), Checks.saturatedNanos(timeout.waited()));
+        } else {
+            eventPublisher.failed(
+                    slot.lockName(),
+                    failure instanceof LockBackendException known
+                            ? known.outcome()
+                            : LockBackendException.Outcome.REFUSED,
+                    0);
+        }
+        context.warnings()
+                .warn(
+                        failure.getClass(),
+                        "a call that held lock '" + slot.lockName() + "' has failed: " + failure.getMessage());
     }
 
     /** Lets the lease end with its present validity. */

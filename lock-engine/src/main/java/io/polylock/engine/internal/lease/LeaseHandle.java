@@ -2,6 +2,7 @@
 package io.polylock.engine.internal.lease;
 
 import io.polylock.LeaseLostException;
+import io.polylock.LockException;
 import io.polylock.LockMode;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
@@ -11,6 +12,8 @@ import io.polylock.engine.internal.integration.RenewableLease;
 import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.engine.internal.support.Futures;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -148,6 +151,29 @@ public final class LeaseHandle implements RenewableLease {
     @Override
     public void renewNow(Duration wait) throws InterruptedException {
         new LeaseRenewer(lease.context()).renewNow(lease, wait);
+    }
+
+    @Override
+    public List<RenewableLease> renewTogether(List<RenewableLease> leases) {
+        List<ActiveLease> own = new ArrayList<>();
+        List<RenewableLease> others = new ArrayList<>();
+        for (RenewableLease each : leases) {
+            if (each instanceof LeaseHandle handle
+                    && handle.lease.context().store().equals(lease.context().store())) {
+                own.add(handle.lease);
+            } else {
+                others.add(each);
+            }
+        }
+        if (!own.isEmpty()) {
+            new LeaseRenewer(lease.context()).renewTogether(own);
+        }
+        return others;
+    }
+
+    @Override
+    public void reportFailure(LockException failure) {
+        callers().execute(() -> lease.reportFailure(failure));
     }
 
     /** Lets the lease end with its present validity. */

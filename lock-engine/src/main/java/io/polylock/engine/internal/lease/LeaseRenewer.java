@@ -8,15 +8,20 @@ import io.polylock.engine.internal.concurrent.Interrupts;
 import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.request.Store;
 import io.polylock.engine.internal.support.FullHeap;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.Collectors;
 
 /** Sends renewals to the store, in one request for several leases if the store can do that. Thread-safe. */
 final class LeaseRenewer {
@@ -95,7 +100,7 @@ final class LeaseRenewer {
     void renewNow(ActiveLease lease, Duration wait) throws InterruptedException {
         long start = context.nanoTime();
         while (true) {
-            Optional<LockBackendException> failure = renewOnce(lease);
+            Optional<LockBackendException> failure = renewOnce(List.of(lease));
             if (failure.isEmpty() || lease.remaining().isZero()) {
                 return;
             }
@@ -111,12 +116,46 @@ final class LeaseRenewer {
         }
     }
 
-    private Optional<LockBackendException> renewOnce(ActiveLease lease) {
+    /** Renews leases once while their caller waits. Stops at the first failure, so that a silent store costs one timeout. */
+    void renewTogether(List<ActiveLease> leases) {
+        try {
+            context.blockingRequests().run(leases.getFirst().slot(), () -> renewInBatches(leases));
+        } catch (LockBackendException notSent) {
+            SafeLog.log(Level.DEBUG, "the store was not asked to confirm a lock", notSent);
+        }
+    }
+
+    private void renewInBatches(List<ActiveLease> leases) {
+        Map<List<Object>, List<ActiveLease>> groups = leases.stream()
+                .collect(Collectors.groupingBy(
+                        lease -> List.of(
+                                context.store().serverOf(lease.request().name()),
+                                lease.slot().mode()),
+                        LinkedHashMap::new,
+                        Collectors.toList()));
+        for (List<ActiveLease> group : groups.values()) {
+            int size = maxBatch(group.getFirst());
+            for (int from = 0; from < group.size(); from += size) {
+                Optional<LockBackendException> failure =
+                        renewOnce(group.subList(from, Math.min(group.size(), from + size)));
+                if (failure.isPresent()) {
+                    SafeLog.log(
+                            Level.DEBUG,
+                            "the store did not confirm lock '"
+                                    + group.get(from).slot().lockName() + "'",
+                            failure.get());
+                    return;
+                }
+            }
+        }
+    }
+
+    private Optional<LockBackendException> renewOnce(List<ActiveLease> leases) {
         try {
             return context.blockingRequests()
                     .get(
-                            lease.slot(),
-                            () -> renew(List.of(lease), TimeLimit.USUAL).failure());
+                            leases.getFirst().slot(),
+                            () -> renew(leases, TimeLimit.USUAL).failure());
         } catch (LockBackendException notSent) {
             return Optional.of(notSent);
         }

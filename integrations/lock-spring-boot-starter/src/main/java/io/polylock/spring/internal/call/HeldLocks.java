@@ -30,7 +30,7 @@ import org.apache.commons.logging.LogFactory;
 /** The locks that one {@link Locked} call acquired, and the asynchronous work that runs under them. Thread-safe. */
 public final class HeldLocks {
 
-    /** What has become of the transactions that have claimed the locks in the fence. */
+    /** What has become of the transactions under the fence. */
     public enum Claimed {
         NOTHING,
         /** They have stored the work, so a later loss does not fail the call. A retry would do the work twice. */

@@ -35,8 +35,13 @@ public record LockSettings(
         return mode == LockMode.WRITE ? this : other;
     }
 
+    /** Returns false if the lock only limits or orders calls, so that it does not matter which data they see. */
+    public boolean guardsData() {
+        return fencing == Fencing.ON && permits == 1;
+    }
+
     public boolean isFenced() {
-        return fencing == Fencing.ON && mode == LockMode.WRITE && permits == 1;
+        return guardsData() && mode == LockMode.WRITE;
     }
 
     boolean equalsExceptMode(LockSettings other) {

@@ -8,6 +8,7 @@ import io.polylock.spring.internal.support.RetentionProperty;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -75,6 +76,20 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
         if (!canCopy(application)) {
             return share(DataSource.class, application, "a single HikariCP pool");
         }
+        return copy(application);
+    }
+
+    /** Returns a small pool with the same settings, unless the application shares its pool or that cannot be copied. */
+    public Optional<DataSource> copyOf(DataSource application) {
+        return !properties.sharePool() && canCopy(application) ? Optional.of(copy(application)) : Optional.empty();
+    }
+
+    /** Returns the HikariCP pool that a wrapper or a router uses now, or throws {@link IllegalStateException}. */
+    public static DataSource poolBehind(DataSource application) {
+        return LockPool.behind(application);
+    }
+
+    private DataSource copy(DataSource application) {
         LockPool pool = new LockPool(application, properties.poolSize());
         pools.add(pool);
         closings.add(pool::close);

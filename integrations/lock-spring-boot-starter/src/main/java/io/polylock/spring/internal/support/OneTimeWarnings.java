@@ -21,10 +21,4 @@ public final class OneTimeWarnings {
             LogFactory.getLog(Locked.class).warn(message);
         }
     }
-
-    public void inform(String key, String message) {
-        if (logged.add(key)) {
-            LogFactory.getLog(Locked.class).info(message);
-        }
-    }
 }

@@ -6,7 +6,7 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
-/** Tells whether a thread has an entity manager that outlasts its transactions. Only such entities are refreshed under a lock. */
+/** Tells whether a thread has an entity manager that outlasts its transactions.  */
 public final class OpenInView {
 
     private static final String HOLDER = "org.springframework.orm.jpa.EntityManagerHolder";
