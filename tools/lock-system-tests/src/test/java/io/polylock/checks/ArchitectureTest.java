@@ -177,6 +177,7 @@ class ArchitectureTest {
                     "io.polylock.spi..",
                     "io.polylock.internal",
                     SHARED_BY_BACKENDS,
+                    "io.polylock.engine.internal.integration", // for the fence
                     GUARDED_BY,
                     "java..",
                     "org.jspecify..");
