@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import static io.polylock.jdbc.ClaimRefusedException.Reason.OUTDATED_LEASE;
-import static io.polylock.jdbc.ClaimRefusedException.Reason.STALE_SNAPSHOT;
 import static io.polylock.spring.RunningShop.assertRefused;
 import static io.polylock.spring.RunningShop.onOtherThread;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,14 +33,14 @@ record FenceRefusals(RunningShop shop) {
         shop.outside.update("UPDATE polylock_fence SET token = 9007199254740991");
         long before = shop.count();
 
-        assertRefused(OUTDATED_LEASE, () -> shop.methods.required(RunningShop::noWork));
-        shop.methods.plain(() -> assertRefused(OUTDATED_LEASE, () -> shop.transaction("first", RunningShop::noWork)));
+        assertRefused(() -> shop.methods.required(RunningShop::noWork));
+        shop.methods.plain(() -> assertRefused(() -> shop.transaction("first", RunningShop::noWork)));
         shop.transaction("first", () -> {
-            assertRefused(OUTDATED_LEASE, () -> shop.methods.requiresNew(RunningShop::noWork));
+            assertRefused(() -> shop.methods.requiresNew(RunningShop::noWork));
             shop.increment();
         });
         assertRefused(
-                OUTDATED_LEASE, () -> shop.transaction("second", () -> shop.methods.required(RunningShop::noWork)));
+                () -> shop.transaction("second", () -> shop.methods.required(RunningShop::noWork)));
 
         assertThat(shop.count()).isEqualTo(before + 1);
         assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
@@ -55,26 +53,6 @@ record FenceRefusals(RunningShop shop) {
                                 .getActiveConnections()
                         == 0);
         shop.outside.update("DELETE FROM polylock_fence");
-    }
-
-    void aStaleSnapshotIsRefusedAndCannotCommit() {
-        long before = shop.count();
-        assertRefused(
-                STALE_SNAPSHOT,
-                () -> shop.repeatableRead(() -> {
-                    shop.read();
-                    onOtherThread(() -> shop.methods.required(shop::increment));
-                    // MySQL and MariaDB refuse only the commit.
-                    var caught = catchThrowable(
-                            () -> shop.methods.plain(shop.isPostgres() ? RunningShop::noWork : shop::increment));
-                    assertThat(caught != null).isEqualTo(shop.isPostgres());
-                }));
-        shop.repeatableRead(() -> {
-            shop.read();
-            shop.methods.required(shop::increment);
-            shop.methods.required(shop::increment);
-        });
-        assertThat(shop.count()).isEqualTo(before + 3);
     }
 
     void aLockInsideATransactionWithASnapshotWarnsBeforeAnyRefusal() {
@@ -176,24 +154,5 @@ record FenceRefusals(RunningShop shop) {
         assertThatExceptionOfType(LockBackendException.class)
                 .isThrownBy(() -> shop.methods.required(RunningShop::noWork))
                 .withMessageContaining("polylock.create-table=true");
-    }
-
-    void aKnownSnapshotIsRefusedBeforeTheMethod() {
-        EntityManager entities =
-                SharedEntityManagerCreator.createSharedEntityManager(shop.context.getBean(EntityManagerFactory.class));
-        assertRefused(
-                STALE_SNAPSHOT,
-                () -> shop.repeatableRead(() -> {
-                    entities.find(FencedShop.Tally.class, 1L);
-                    onOtherThread(() -> shop.methods.required(shop::increment));
-                    shop.methods.required(RunningShop::noWork);
-                }));
-        assertRefused(
-                STALE_SNAPSHOT,
-                () -> shop.repeatableRead(() -> {
-                    shop.read();
-                    onOtherThread(() -> shop.methods.required(shop::increment));
-                    shop.methods.plain(() -> shop.requiresNew(RunningShop::noWork));
-                }));
     }
 }

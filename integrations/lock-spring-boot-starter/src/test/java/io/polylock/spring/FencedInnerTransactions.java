@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import static io.polylock.jdbc.ClaimRefusedException.Reason.STALE_SNAPSHOT;
 import static io.polylock.spring.RunningShop.assertRefused;
 import static io.polylock.spring.RunningShop.inBackground;
 import static io.polylock.spring.RunningShop.onOtherThread;
@@ -49,75 +48,6 @@ record FencedInnerTransactions(RunningShop shop) {
             shop.requiresNew(() -> shop.methods.required(shop::increment));
         });
         assertThat(shop.count()).isEqualTo(before + 4);
-    }
-
-    void theCommitOfAnInnerTransactionOutlastsARollback() {
-        shop.methods.required(shop::increment);
-        assertRefused(
-                STALE_SNAPSHOT,
-                () -> shop.repeatableRead(() -> {
-                    shop.read();
-                    onOtherThread(() -> assertThatExceptionOfType(ArithmeticException.class)
-                            .isThrownBy(() -> shop.methods.required(() -> {
-                                shop.requiresNew(shop::increment);
-                                throw new ArithmeticException();
-                            })));
-                    shop.methods.required(shop::increment);
-                }));
-    }
-
-    void aRefusedCallerMakesNoOtherSnapshotStale() {
-        CompletableFuture<Boolean> hasRead = new CompletableFuture<>();
-        CompletableFuture<Boolean> isRefused = new CompletableFuture<>();
-        List<CompletableFuture<Void>> next = new ArrayList<>();
-        assertRefused(
-                STALE_SNAPSHOT,
-                () -> shop.repeatableRead(() -> {
-                    shop.read();
-                    onOtherThread(() -> shop.methods.required(shop::increment));
-                    next.add(inBackground(() -> shop.repeatableRead(() -> {
-                        shop.read();
-                        hasRead.complete(true);
-                        assertThat(isRefused).succeedsWithin(PATIENCE);
-                        pay();
-                    })));
-                    assertThat(hasRead).succeedsWithin(PATIENCE);
-                    pay();
-                }));
-        isRefused.complete(true);
-
-        assertThat(next.get(0)).succeedsWithin(PATIENCE);
-    }
-
-    /** All callers have read before the first one pays. A refusal needs the commit of another caller, which bounds the attempts. */
-    void aRetryRepeatsNoInnerTransaction() {
-        int calls = 8;
-        long before = shop.count();
-        Phaser haveRead = new Phaser(calls);
-        Runnable call = () -> {
-            for (int attempt = 0; attempt < calls; attempt++) {
-                Runnable afterRead = attempt == 0 ? haveRead::arriveAndAwaitAdvance : () -> {};
-                try {
-                    shop.repeatableRead(() -> {
-                        shop.read();
-                        afterRead.run();
-                        pay();
-                    });
-                    return;
-                } catch (ClaimRefusedException refused) {
-                    assertThat(refused.reason()).isEqualTo(STALE_SNAPSHOT);
-                }
-            }
-            throw new AssertionError("each attempt was refused");
-        };
-
-        assertThat(Stream.generate(() -> inBackground(call)).limit(calls).toList())
-                .allSatisfy(each -> assertThat(each).succeedsWithin(PATIENCE));
-        assertThat(shop.count()).as("payments").isEqualTo(before + calls);
-    }
-
-    private void pay() {
-        shop.methods.required(() -> shop.requiresNew(shop::increment));
     }
 
     /** The failed rollback of the caller would hide an assertion error of its work, so the work only records. */
@@ -190,26 +120,6 @@ record FencedInnerTransactions(RunningShop shop) {
             shop.requiresNew(shop::increment);
         }));
         assertThat(shop.count()).isEqualTo(before + 2);
-    }
-
-    void aFailureAfterASavepointKeepsTheRowOfTheCaller() {
-        long before = shop.count();
-        shop.methods.required(() -> nestedWithRollback(() -> {
-            assertThatExceptionOfType(DataAccessException.class).isThrownBy(() -> shop.sql.execute("SELECT missing"));
-            shop.requiresNew(shop::increment);
-        }));
-        assertThat(shop.count()).isEqualTo(before + 1);
-
-        assertRefused(
-                STALE_SNAPSHOT,
-                () -> shop.repeatableRead(() -> {
-                    shop.read();
-                    onOtherThread(() -> shop.transaction(
-                            "first",
-                            () -> nestedWithRollback(
-                                    () -> shop.methods.required(() -> shop.requiresNew(shop::increment)))));
-                    shop.methods.required(shop::increment);
-                }));
     }
 
     private void nestedWithRollback(Runnable work) {

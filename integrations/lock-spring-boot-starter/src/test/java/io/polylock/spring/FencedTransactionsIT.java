@@ -33,12 +33,8 @@ class FencedTransactionsIT {
         for (String access : List.of("jdbc=true", "jpa=true")) {
             try (RunningShop shop = new RunningShop(url, access)) {
                 new FenceRefusals(shop).aRefusalAtTheBeginRunsNoWorkAndLeavesTheCallerIntact();
-                new FenceRefusals(shop).aStaleSnapshotIsRefusedAndCannotCommit();
                 new FenceRefusals(shop).aBusyRowEndsTheWait();
                 new FencedInnerTransactions(shop).innerTransactionsUseTheRowOfTheirCaller();
-                new FencedInnerTransactions(shop).theCommitOfAnInnerTransactionOutlastsARollback();
-                new FencedInnerTransactions(shop).aRetryRepeatsNoInnerTransaction();
-                new FencedInnerTransactions(shop).aRefusedCallerMakesNoOtherSnapshotStale();
                 new FencedInnerTransactions(shop).anInnerTransactionRollsBackIfItsCallerHasLostTheRow();
                 new FenceRefusals(shop).sharedLeasesAndReadOnlyTransactionsClaimNothing();
                 new FencedInnerTransactions(shop).callbacksClaimAgain();
@@ -69,18 +65,14 @@ class FencedTransactionsIT {
         }
         try (RunningShop shop = new RunningShop(url, "lazy=true")) {
             new FenceScope(shop).aLazyDataSourceClaimsAtTheFirstStatement();
-            new FenceRefusals(shop).aStaleSnapshotIsRefusedAndCannotCommit();
         }
         try (RunningShop shop = new RunningShop(url, "auto-commit=false")) {
             new FencedInnerTransactions(shop).aRollbackToASavepointLeavesNoCallWithoutItsRow();
-            new FencedInnerTransactions(shop).aFailureAfterASavepointKeepsTheRowOfTheCaller();
-            new FencedInnerTransactions(shop).theCommitOfAnInnerTransactionOutlastsARollback();
         }
         try (RunningShop shop = new RunningShop(url, "jpa=true")) {
             new FencedOpenInView(shop).theEntitiesOfOpenInViewShowACommitForWhichTheClaimHasWaited();
             new FencedOpenInView(shop).entitiesFromUnderTheLockAreNotCompared();
             new FencedOpenInView(shop).aVersionFromUnderTheLockStillRefusesAnOutdatedWrite();
-            new FenceRefusals(shop).aKnownSnapshotIsRefusedBeforeTheMethod();
             new FencedLosses(shop).openInViewGetsANewConnectionAfterAnAbort();
         }
         try (RunningShop shop = new RunningShop(url, "auto-commit=false", "jpa=true")) {

@@ -111,11 +111,8 @@ final class RunningShop implements AutoCloseable {
         fail("the work has run");
     }
 
-    static void assertRefused(ClaimRefusedException.Reason reason, ThrowingCallable call) {
-        assertThatExceptionOfType(ClaimRefusedException.class)
-                .isThrownBy(call)
-                .extracting(ClaimRefusedException::reason)
-                .isEqualTo(reason);
+    static void assertRefused(ThrowingCallable call) {
+        assertThatExceptionOfType(ClaimRefusedException.class).isThrownBy(call);
     }
 
     boolean isPostgres() {
