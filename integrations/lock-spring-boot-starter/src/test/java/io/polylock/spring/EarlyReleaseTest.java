@@ -56,7 +56,7 @@ class EarlyReleaseTest {
 
     @AutoClose
     private static final ConfigurableApplicationContext CONTEXT = Application.start(
-            Setup.class, "polylock.url=memory:EarlyReleaseTest", "polylock.stale-data=fail", "polylock.wait-for=30s");
+            Setup.class, "polylock.url=memory:EarlyReleaseTest", "polylock.wait-for=30s");
 
     private final Orders orders = CONTEXT.getBean(Orders.class);
     private final TransactionTemplate transaction =

@@ -64,7 +64,7 @@ class JpaComparisonTest {
 
     @AutoClose
     private static final ConfigurableApplicationContext CONTEXT =
-            Application.start(Setup.class, "polylock.url=memory:JpaComparisonTest", "polylock.stale-data=fail");
+            Application.start(Setup.class, "polylock.url=memory:JpaComparisonTest");
 
     private final EntityManagerFactory factory = CONTEXT.getBean(EntityManagerFactory.class);
     private final Service service = CONTEXT.getBean(Service.class);

@@ -27,7 +27,7 @@ class KafkaBatchTest {
 
     @AutoClose
     private static final ConfigurableApplicationContext CONTEXT =
-            Application.start(Setup.class, "polylock.url=memory:KafkaBatchTest", "polylock.stale-data=fail");
+            Application.start(Setup.class, "polylock.url=memory:KafkaBatchTest");
 
     private final Stock stock = CONTEXT.getBean(Stock.class);
     private final TransactionTemplate batch = new TransactionTemplate(CONTEXT.getBean(KafkaTransactionManager.class));

@@ -55,7 +55,7 @@ class RedisCacheIT {
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))
-            .withPropertyValues("polylock.url=memory:caches", "polylock.stale-data=fail", Application.PATIENT_REQUESTS)
+            .withPropertyValues("polylock.url=memory:caches", Application.PATIENT_REQUESTS)
             .withBean(Shop.class);
 
     @BeforeAll

@@ -183,7 +183,7 @@ class StaleDataIT {
         previousHolder.execute("INSERT INTO supply VALUES (1, 0)");
         String[] properties = Stream.concat(
                         Stream.of(settings),
-                        Stream.of("url=" + url, "polylock.url=memory:StaleDataIT", "polylock.stale-data=fail"))
+                        Stream.of("url=" + url, "polylock.url=memory:StaleDataIT"))
                 .toArray(String[]::new);
         try (ConfigurableApplicationContext context = Application.start(Setup.class, properties)) {
             Reader reader = context.getBean(Reader.class);
