@@ -11,7 +11,6 @@ import io.polylock.spring.Locked
 import io.polylock.spring.ReactiveLease
 import java.io.IOException
 import java.time.Duration
-import java.util.logging.Logger
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.CoroutineName
 import kotlinx.coroutines.CoroutineScope
@@ -175,16 +174,10 @@ class LockedFunctions(private val property: String) : KotlinTests {
             assertThat(orders.skippable()).isEqualTo(1)
             assertThatThrownBy { start(Shop::class.java, SkipsWithoutNull::class.java) }.hasStackTraceContaining("nullable type")
         },
-        test("the start warns of calls within a class") {
-            val warnings = mutableListOf<String>()
-            val logger = Logger.getLogger(Locked::class.java.name)
-            logger.setFilter { warnings.add(it.message) }
-            try {
-                start(Shop::class.java, CallsItself::class.java).close()
-            } finally {
-                logger.filter = null
-            }
-            assertThat(warnings.map { it.substringBefore('(').substringAfter('.') })
+        test("calls within a class stop the start") {
+            val failure = runCatching { start(Shop::class.java, CallsItself::class.java).close() }.exceptionOrNull()
+            val calls = generateSequence(failure) { it.cause }.last().message.orEmpty().lines().drop(1)
+            assertThat(calls.map { it.substringBefore('(').substringAfter('.') })
                 .containsExactlyInAnyOrder(
                     "wrongInInterface", "wrongWithDefault", "wrongInLambda", "wrongByReference", "wrongAfterSuspension", "wrongInCoroutine",
                 )

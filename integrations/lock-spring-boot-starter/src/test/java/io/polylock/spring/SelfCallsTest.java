@@ -2,8 +2,10 @@
 package io.polylock.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatRuntimeException;
 
 import io.polylock.LockMode;
+import io.polylock.spring.internal.support.InvalidSetupException;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.List;
@@ -17,30 +19,33 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.OverridingClassLoader;
 import org.springframework.core.env.Environment;
 import org.springframework.data.projection.DefaultMethodInvokingMethodInterceptor;
 
-/** The warnings about calls of {@link Locked} methods that bypass the proxy. */
-@ExtendWith(OutputCaptureExtension.class)
+/** A call of a {@link Locked} method that bypasses the proxy stops the start. */
 class SelfCallsTest {
 
-    private static final Pattern WARNING = Pattern.compile("(\\S+\\(.*?\\)) calls the @Locked method (\\S+\\(.*?\\))");
+    private static final Pattern CALL = Pattern.compile("(\\S+\\(.*?\\)) calls the @Locked method (\\S+\\(.*?\\))");
 
-    private final ApplicationContextRunner runner = new ApplicationContextRunner()
-            .withConfiguration(AutoConfigurations.of(TestSliceAutoConfiguration.class))
-            .withPropertyValues("polylock.stale-data=fail");
+    private final ApplicationContextRunner runner =
+            new ApplicationContextRunner().withConfiguration(AutoConfigurations.of(TestSliceAutoConfiguration.class));
 
-    private static List<String> pairs(CapturedOutput log) {
-        return WARNING.matcher(log)
-                .results()
-                .map(found -> found.group(1) + " > " + found.group(2))
-                .toList();
+    private static void assertRefused(ApplicationContextRunner application, String... calls) {
+        application.run(context -> assertThat(context.getStartupFailure())
+                .rootCause()
+                .isInstanceOfSatisfying(
+                        InvalidSetupException.class,
+                        refusal -> assertThat(CALL.matcher(refusal.problem()).results())
+                                .map(found -> found.group(1) + " > " + found.group(2))
+                                .containsExactlyInAnyOrder(calls)));
     }
 
     static class Payments {
@@ -138,27 +143,62 @@ class SelfCallsTest {
     }
 
     @Test
-    void warnsOnceOfEachCallerWithoutTheLock(CapturedOutput log) {
-        runner.withBean("first", Wrong.class)
-                .withBean("second", Wrong.class)
-                .run(context -> assertThat(context).hasNotFailed());
+    void namesEachCallerWithoutTheLockOnce() {
+        assertRefused(
+                runner.withBean(Wrong.class),
+                "Wrong() > Payments.pay(long)",
+                "Wrong.twice() > Payments.pay(long)",
+                "Wrong.pay(String) > Payments.pay(long)",
+                "Wrong.alias(Wrong) > Payments.pay(long)",
+                "Wrong.lambda(long) > Payments.pay(long)",
+                "Wrong.reference() > Payments.pay(long)",
+                "Wrong.anonymous() > Payments.pay(long)",
+                "Wrong.inject(Environment) > Payments.pay(long)",
+                "Wrong.viaStatic() > Payments.pay(long)",
+                "Wrong.otherKey(long) > Payments.pay(long)",
+                "Wrong.otherName(long) > Payments.pay(long)",
+                "Wrong.reader(long) > Payments.pay(long)",
+                "Wrong.onlyOne() > Wrong.both(long)");
+    }
 
-        assertThat(pairs(log))
-                .containsExactlyInAnyOrder(
-                        "Wrong() > Payments.pay(long)",
-                        "Wrong.twice() > Payments.pay(long)",
-                        "Wrong.pay(String) > Payments.pay(long)",
-                        "Wrong.alias(Wrong) > Payments.pay(long)",
-                        "Wrong.lambda(long) > Payments.pay(long)",
-                        "Wrong.reference() > Payments.pay(long)",
-                        "Wrong.anonymous() > Payments.pay(long)",
-                        "Wrong.inject(Environment) > Payments.pay(long)",
-                        "Wrong.viaStatic() > Payments.pay(long)",
-                        "Wrong.otherKey(long) > Payments.pay(long)",
-                        "Wrong.otherName(long) > Payments.pay(long)",
-                        "Wrong.reader(long) > Payments.pay(long)",
-                        "Wrong.onlyOne() > Wrong.both(long)");
-        assertThat(log).contains("move the locked method to another bean");
+    static class ShortForm extends Payments {
+        public void payFirst() {
+            pay(1);
+        }
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void springBootPrintsTheCallAndItsRemedy(CapturedOutput log) {
+        assertThatRuntimeException().isThrownBy(() -> Application.start(Failing.class));
+
+        assertThat(log.getAll()).containsIgnoringNewLines("""
+                Description:
+
+                A call within the same object bypasses Spring's proxy, and takes no lock:
+                    ShortForm.payFirst() calls the @Locked method Payments.pay(long).
+
+                Action:
+
+                Move the locked method to another bean, or call it on an injected @Lazy reference to this bean. \
+                If the caller holds the lock already, let both call a method without @Locked.
+                """);
+    }
+
+    @ImportAutoConfiguration(TestSliceAutoConfiguration.class)
+    @Import(ShortForm.class)
+    static class Failing {}
+
+    @Test
+    void refusesEachAttemptToCreateALazyBean() {
+        runner.withBean(ShortForm.class, ShortForm::new, bean -> bean.setLazyInit(true))
+                .run(context -> {
+                    for (int attempt = 0; attempt < 2; attempt++) {
+                        assertThatRuntimeException()
+                                .isThrownBy(() -> context.getBean(ShortForm.class))
+                                .withRootCauseInstanceOf(InvalidSetupException.class);
+                    }
+                });
     }
 
     static class Right extends Payments implements Function<String, String> {
@@ -243,13 +283,11 @@ class SelfCallsTest {
     }
 
     @Test
-    void acceptsCallsThatHaveTheLock(CapturedOutput log) {
+    void acceptsCallsThatHaveTheLock() {
         runner.withBean(Right.class).withUserConfiguration(Beans.class).run(context -> {
             assertThat(context.getBean(Right.class).onTheProxy()).isEqualTo("bridged");
             assertThat(context.getBean(StringBuilder.class)).hasToString("bean");
         });
-
-        assertThat(pairs(log)).isEmpty();
     }
 
     abstract static class Template<T> {
@@ -309,28 +347,22 @@ class SelfCallsTest {
     }
 
     @Test
-    void findsCallersInSupertypesAndPlainConfigurations(CapturedOutput log) {
-        runner.withBean(Handler.class)
-                .withUserConfiguration(PlainBeans.class)
-                .run(context -> assertThat(context).hasNotFailed());
-
-        assertThat(pairs(log))
-                .containsExactlyInAnyOrder(
-                        "Template.run(Object) > Handler.handle(String)",
-                        "Handler.extended(String) > Handler.handle(String)",
-                        "Stock.order() > Handler.reserve()",
-                        "PlainBeans.user() > PlainBeans.name()");
+    void findsCallersInSupertypesAndPlainConfigurations() {
+        assertRefused(
+                runner.withBean(Handler.class),
+                "Template.run(Object) > Handler.handle(String)",
+                "Handler.extended(String) > Handler.handle(String)",
+                "Stock.order() > Handler.reserve()");
+        assertRefused(runner.withUserConfiguration(PlainBeans.class), "PlainBeans.user() > PlainBeans.name()");
     }
 
     @Test
-    void findsTheDefaultMethodsOfARepository(CapturedOutput log) {
+    void findsTheDefaultMethodsOfARepository() {
         // Spring Data builds its repositories in this way.
         ProxyFactory repository = new ProxyFactory(Stock.class, new DefaultMethodInvokingMethodInterceptor());
 
-        runner.withBean(Stock.class, () -> (Stock) repository.getProxy())
-                .run(context -> assertThat(context).hasNotFailed());
-
-        assertThat(pairs(log)).containsExactly("Stock.order() > Stock.reserve()");
+        assertRefused(
+                runner.withBean(Stock.class, () -> (Stock) repository.getProxy()), "Stock.order() > Stock.reserve()");
     }
 
     public static class Unreadable {
@@ -343,7 +375,7 @@ class SelfCallsTest {
     }
 
     @Test
-    void startsWithoutAReadableClassFile(CapturedOutput log) throws ClassNotFoundException {
+    void startsWithoutAReadableClassFile() throws ClassNotFoundException {
         for (Optional<byte[]> file : List.of(Optional.<byte[]>empty(), Optional.of(new byte[] {1, 2, 3}))) {
             ClassLoader loader = new OverridingClassLoader(getClass().getClassLoader()) {
                 @Override
@@ -362,7 +394,5 @@ class SelfCallsTest {
                     .withBean(loader.loadClass(Unreadable.class.getName()))
                     .run(context -> assertThat(context).hasNotFailed());
         }
-
-        assertThat(pairs(log)).isEmpty();
     }
 }
