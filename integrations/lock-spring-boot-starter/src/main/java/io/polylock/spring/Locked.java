@@ -37,7 +37,7 @@ import org.springframework.aot.hint.annotation.Reflective;
  * <p>Unlike Spring's {@code @ConcurrencyLimit} and {@code @Lock} of Jakarta and Quarkus, it excludes other processes.
  *
  * <p>As for all annotations of Spring, a call from within the same object is not intercepted, so it does not lock.
- * The start warns of such calls.
+ * Such a call stops the start, unless it passes {@code this} through a field or another class.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -54,9 +54,10 @@ public @interface Locked {
      * {@link #value()}, it gives the whole name, such as {@code "'stock:' + #id"}. The
      * expression can use what {@code @Cacheable} offers: {@code #id} or {@code #p0} for a parameter, {@code #root.target}
      * and {@code @bean}. If its value is a collection or an array, the call acquires one lock for each element, or none.
-     * A {@code byte[]} is one key. A call is refused if its key has a null part or an identity hash. A call of
-     * {@code hashCode()} or {@code Objects.hash} causes a warning, except on a string, number or UUID, because the hash
-     * of an enum differs between processes.
+     * A {@code byte[]} is one key. {@code "#ids.![#tenant + ':' + #this]"} gives each element a prefix.
+     *
+     * <p>A key is refused if it has a null part, puts a collection into one name, or has a text that can differ between
+     * processes, such as an identity hash or the order of a set. That stops the start if the declared types show it.
      */
     String key() default "";
 

@@ -27,10 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 
@@ -60,6 +57,7 @@ class LockedTest {
         }
 
         private final AtomicInteger runs = new AtomicInteger();
+        private final Shop self = this;
 
         public int getRuns() {
             return runs.get();
@@ -162,8 +160,9 @@ class LockedTest {
             return CurrentLease.get();
         }
 
+        /** The start does not follow a field. */
         public Lease callsItself() {
-            return packagePrivate();
+            return self.packagePrivate();
         }
 
         @Locked("report")
@@ -244,16 +243,6 @@ class LockedTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void warnsOfAHashThatMayIncludeAnIdentityHash(CapturedOutput log) {
-        shop.byHash("a");
-        assertThat(log).doesNotContain("calls hashCode()");
-
-        shop.byHash(new Box(IfLocked.SKIP));
-        assertThat(log).contains("calls hashCode()", "differs between processes");
-    }
-
-    @Test
     void refusesANullPart() {
         assertThat(shop.byProjection("annulled", new Order(1)).lockName()).isEqualTo("orders/annulled:1");
         assertThat(shop.byProjection(null, new Order(0)).lockName()).isEqualTo("orders/null");
@@ -274,7 +263,7 @@ class LockedTest {
                 () -> shop.byPosition(new Box(new String[1])),
                 () -> shop.byPosition(new Box(lambda)),
                 () -> shop.byPosition(Optional.of(new Object())),
-                () -> shop.byPosition(new long[][] {{1}}),
+                () -> shop.byPosition(new Box(new long[][] {{1}})),
                 () -> shop.byPart(new Shop.Prefix()),
                 () -> shop.byHash(new Object()),
                 () -> shop.byHash(IfLocked.SKIP));

@@ -1,90 +1,65 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.method;
 
-import io.polylock.spring.internal.support.OneTimeWarnings;
+import io.polylock.engine.internal.integration.UnstableKeys;
 import java.util.HexFormat;
-import java.util.List;
-import java.util.Set;
-import java.util.UUID;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.IntStream;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.convert.TypeDescriptor;
-import org.springframework.core.io.ResourceLoader;
-import org.springframework.expression.EvaluationContext;
-import org.springframework.expression.MethodExecutor;
-import org.springframework.expression.MethodResolver;
-import org.springframework.util.ClassUtils;
+import org.springframework.expression.TypeConverter;
+import org.springframework.expression.spel.support.StandardTypeConverter;
 
 /**
- * Turns the values of a key into text, and refuses those that identify nothing or differ between processes. SpEL passes
- * it the calls of methods, which may include {@code hashCode()}.
- *
- * @param key describes the expression in messages
- * @param classes tells a class name from other text before an at sign, as in a mail address
+ * Turns the values of a key into text, and throws {@link RefusedKey} for those that identify nothing, are several, or differ
+ * between processes. As the converter of SpEL, it gets the operands of each concatenation.
  */
-record KeyText(String key, ResourceLoader classes, OneTimeWarnings warnings) implements MethodResolver {
+record KeyText(ClassLoader classes) implements TypeConverter {
 
-    /** What {@link Object#toString()} returns for an array, a generated class, or the class in the group. */
-    private static final Pattern IDENTITY = Pattern.compile(
-            "(?:\\[[BCDFIJSZ]|\\[L[\\w$.]+;|\\$\\$(?:Lambda|\\w*CGLIB)[\\w$/]*|([\\w$.]+\\.[A-Z][\\w$]*))@[0-9a-f]{3}");
+    private static final TypeConverter STANDARD = new StandardTypeConverter();
 
-    /** The manager refuses longer text as a name, so it needs no search. */
-    private static final int LONGEST_NAME = 2 * 255;
-
-    private static final Set<String> HASH_METHODS = Set.of("hashCode", "deepHashCode", "hash", "identityHashCode");
-
+    /** Returns the text of the key's value, or of one of its elements. */
     String of(@Nullable Object value) {
+        if (value != null && RefusedKey.isSeveral(value.getClass())) {
+            throw value instanceof Map ? RefusedKey.collectionInName() : RefusedKey.collectionInList();
+        }
         String text = value instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : String.valueOf(value);
         if (value == null || text.isBlank()) {
-            throw new IllegalArgumentException(
-                    key + " is null or blank, so unrelated calls would share a lock: pass a value");
+            throw new RefusedKey("is null or blank, so unrelated calls would share a lock: pass a value");
         }
-        if (!(value instanceof byte[]) && declarerOf("toString", value) == Object.class) {
-            throw identityHash("a " + value.getClass().getSimpleName() + ", which has no toString method");
-        }
-        if (text.contains("@") && text.length() <= LONGEST_NAME) {
-            Matcher match = IDENTITY.matcher(text);
-            while (match.find()) {
-                if (match.group(1) == null || endsWithClassName(match.group(1))) {
-                    throw identityHash(match.group() + "...");
-                }
-            }
-        }
+        requireStable(value instanceof byte[] ? text : value, text);
         return text;
     }
 
-    private boolean endsWithClassName(String text) {
-        return IntStream.range(0, text.lastIndexOf('.'))
-                .filter(start -> text.charAt(start) != '.')
-                .mapToObj(start -> "classpath:" + text.substring(start).replace('.', '/') + ".class")
-                .anyMatch(file -> classes.getResource(file).exists());
+    void requireStable(Object value, String text) {
+        RefusedKey.ifPresent(UnstableKeys.inText(value, text, classes));
+    }
+
+    static void requireSingle(Object part) {
+        // Spring converts an Optional by its content.
+        if (part instanceof Optional<?> optional) {
+            optional.ifPresent(KeyText::requireSingle);
+        } else if (RefusedKey.isSeveral(part.getClass())) {
+            throw RefusedKey.collectionInName();
+        }
+    }
+
+    /** SpEL would call {@code toString()} itself on a value that its converter declines. */
+    @Override
+    public boolean canConvert(@Nullable TypeDescriptor source, TypeDescriptor target) {
+        return target.getType() == String.class || STANDARD.canConvert(source, target);
     }
 
     @Override
-    public @Nullable MethodExecutor resolve(
-            EvaluationContext context, Object target, String name, List<TypeDescriptor> arguments) {
-        if (name.equals("hashCode")
-                && arguments.isEmpty()
-                && (target instanceof Enum || declarerOf(name, target) == Object.class)) {
-            throw identityHash("hashCode() of a " + target.getClass().getSimpleName());
+    public @Nullable Object convertValue(
+            @Nullable Object value, @Nullable TypeDescriptor source, TypeDescriptor target) {
+        if (value == null || target.getType() != String.class) {
+            return STANDARD.convertValue(value, source, target);
         }
-        boolean hasStableHash = target instanceof String || target instanceof Number || target instanceof UUID;
-        if (HASH_METHODS.contains(name) && !hasStableHash) {
-            warnings.warn(
-                    key + " calls " + name + "(), whose result differs between processes if it includes an enum or an"
-                            + " object without a hashCode method: use the values themselves");
-        }
-        return null;
-    }
-
-    private static Class<?> declarerOf(String methodName, Object value) {
-        return ClassUtils.getMethod(value.getClass(), methodName).getDeclaringClass();
-    }
-
-    private IllegalArgumentException identityHash(String source) {
-        return new IllegalArgumentException(key + " contains an identity hash (" + source
-                + "), so each object would have a lock of its own: use a property of it");
+        requireSingle(value);
+        String text = String.valueOf(
+                STANDARD.canConvert(source, target) ? STANDARD.convertValue(value, source, target) : value);
+        requireStable(value instanceof byte[] ? text : value, text);
+        return text;
     }
 }

@@ -2,7 +2,7 @@
 package io.polylock.spring.internal.method;
 
 import io.polylock.spring.Locked;
-import io.polylock.spring.internal.support.OneTimeWarnings;
+import io.polylock.spring.internal.support.InvalidSetupException;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Collection;
@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.aopalliance.intercept.MethodInvocation;
@@ -20,7 +21,7 @@ import org.springframework.context.expression.BeanFactoryResolver;
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.ParameterNameDiscoverer;
-import org.springframework.core.io.DefaultResourceLoader;
+import org.springframework.core.ResolvableType;
 import org.springframework.expression.EvaluationException;
 import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
@@ -32,6 +33,7 @@ import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.expression.spel.support.StandardEvaluationContext;
 import org.springframework.util.ObjectUtils;
+import org.springframework.util.StringUtils;
 
 /** The expression in {@link Locked#key()}. */
 public final class LockKey {
@@ -54,19 +56,35 @@ public final class LockKey {
      *
      * @throws org.springframework.expression.ParseException if it is not valid
      * @throws IllegalArgumentException if it has a variable that is no parameter
+     * @throws InvalidSetupException if the declared types show that calls on the same data could get different locks
      */
     LockKey(LockedDeclaration declaration, String expression, ConfigurableBeanFactory beans) {
         this.declaration = declaration;
         this.expression = PARSER.parseRaw(expression);
         this.beans = new BeanFactoryResolver(beans);
-        this.text =
-                new KeyText(toString(), new DefaultResourceLoader(beans.getBeanClassLoader()), new OneTimeWarnings());
+        this.text = new KeyText(Objects.requireNonNullElse(beans.getBeanClassLoader(), LockKey.class.getClassLoader()));
         Method method = declaration.method();
         this.parameterCount = method.getParameterCount() - (KotlinDetector.isSuspendingFunction(method) ? 1 : 0);
         // An implementation may rename the parameters of its interface. Its own names have priority.
         addParameters(declaration.annotatedMethod());
         addParameters(method);
         checkVariables(this.expression.getAST(), new HashSet<>(Set.of("root", "this")));
+        checkTypes();
+    }
+
+    private void checkTypes() {
+        Map<String, ResolvableType> variables = new HashMap<>();
+        positions.forEach((name, position) -> variables.put(
+                name, ResolvableType.forMethodParameter(declaration.method(), position, declaration.beanType())));
+        KeyTypes types = new KeyTypes(variables);
+        try {
+            types.check(expression.getAST());
+        } catch (RefusedKey refusal) {
+            String reason = refusal.reasonFor(expression.getAST(), types::classOf);
+            int colon = reason.indexOf(": ");
+            throw new InvalidSetupException(
+                    StringUtils.capitalize(this + " " + reason.substring(0, colon)), reason.substring(colon + 2));
+        }
     }
 
     /** Returns the literal with which the expression begins, as in {@code 'stock:' + #id}. */
@@ -117,26 +135,39 @@ public final class LockKey {
                 new Root(call.getThis(), declaration.targetClass(), method, method.getName(), arguments));
         positions.forEach((name, position) -> context.setVariable(name, arguments.get(position)));
 
-        context.addMethodResolver(text);
         context.setBeanResolver(beans);
-        Object value;
+        context.setTypeConverter(text);
+        KeyCalls.watch(context, text);
         try {
-            value = expression.getValue(context);
+            // The tree is never compiled, unlike the expression, whose compiled form would bypass the checks.
+            Collection<?> values = elementsOf(expression.getAST().getValue(new ExpressionState(context)));
+            if (values.isEmpty()) {
+                throw new RefusedKey(
+                        "is an empty list, so no lock would protect the call: do not call the method without elements");
+            }
+            List<String> keys = values.stream().map(text::of).toList();
+            if (keys.stream().anyMatch(key -> key.contains("null"))
+                    && new NullParts(new ExpressionState(context)).existIn(expression.getAST())) {
+                throw new RefusedKey(
+                        "has a part that is null: pass a value, or write (#part ?: 'null') if the part is optional");
+            }
+            return keys;
+        } catch (RefusedKey refusal) {
+            throw new IllegalArgumentException(
+                    this + " " + refusal.reasonFor(expression.getAST(), part -> classOf(part, context)));
         } catch (EvaluationException e) {
             throw new IllegalArgumentException(this + " cannot be evaluated: " + e.getMessage(), e);
         }
-        Collection<?> values = elementsOf(value);
-        if (values.isEmpty()) {
-            throw new IllegalArgumentException(this
-                    + " is an empty list, so no lock would protect the call: do not call the method without elements");
+    }
+
+    /** Evaluates a part of a refused key again, for the message. */
+    private static Class<?> classOf(SpelNode part, StandardEvaluationContext context) {
+        try {
+            Object value = part.getValue(new ExpressionState(context));
+            return value == null ? Object.class : value.getClass();
+        } catch (RefusedKey | EvaluationException _) {
+            return Object.class;
         }
-        List<String> keys = values.stream().map(text::of).toList();
-        if (keys.stream().anyMatch(key -> key.contains("null"))
-                && new NullParts(new ExpressionState(context)).existIn(expression.getAST())) {
-            throw new IllegalArgumentException(this
-                    + " has a part that is null: pass a value, or write (#part ?: 'null') if the part is optional");
-        }
-        return keys;
     }
 
     static Collection<?> elementsOf(@Nullable Object value) {
