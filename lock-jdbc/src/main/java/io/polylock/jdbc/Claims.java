@@ -43,12 +43,14 @@ final class Claims {
         Set<String> passed(FenceTable table, FenceConnection connection, List<Row> rows) throws SQLException;
     }
 
+    private record History(long claimNanos, long confirmations) {}
+
     private final FenceName name;
     private final LongSupplier nanoTime;
     private final FenceCleanup cleanup;
 
     /** The keys are weak, because the manager goes on renewing a reachable lease. */
-    private final Map<Lease, Long> firstClaimNanos = Collections.synchronizedMap(new WeakHashMap<>());
+    private final Map<Lease, History> histories = Collections.synchronizedMap(new WeakHashMap<>());
 
     Claims(FenceName name, LongSupplier nanoTime) {
         this.name = name;
@@ -81,9 +83,9 @@ final class Claims {
         List<Row> rows = rowsOf(batch);
         refuseEnded(batch);
         long startNanos = nanoTime.getAsLong();
-        Set<String> claimed;
+        Optional<Row> outdated;
         try {
-            claimed = raiseDespiteConflicts(table, connection, rows);
+            outdated = firstOutdatedDespiteConflicts(table, connection, rows);
         } catch (SQLException e) {
             throw switch (table.failureOf(e)) {
                 case CHANGED_ROW, DEADLOCK, BUSY_ROW -> busyRow(batch, wait, e);
@@ -91,7 +93,6 @@ final class Claims {
                 case OTHER -> throw e;
             };
         }
-        Optional<Row> outdated = firstMissing(rows, claimed);
         if (outdated.isPresent()) {
             throw new ClaimRefusedException(
                     outdated.get().name(),
@@ -99,15 +100,15 @@ final class Claims {
                             + " too, the clock of the store of the locks has gone back)");
         }
         refuseEnded(batch); // A lease may have ended during the wait.
-        batch.forEach(lease -> firstClaimNanos.putIfAbsent(lease, startNanos));
+        batch.forEach(lease -> histories.putIfAbsent(lease, new History(startNanos, 0)));
     }
 
     /** With snapshot isolation or in a cluster, the commit of the last holder makes a concurrent claim fail. */
-    private static Set<String> raiseDespiteConflicts(FenceTable table, FenceConnection connection, List<Row> rows)
-            throws SQLException {
+    private static Optional<Row> firstOutdatedDespiteConflicts(
+            FenceTable table, FenceConnection connection, List<Row> rows) throws SQLException {
         while (true) {
             try {
-                return table.raise(connection, rows);
+                return firstOutdated(table, connection, without(table.raise(connection, rows), rows), FenceTable::lock);
             } catch (SQLException e) {
                 if (!table.failureOf(e).isConflict() || connection.deadline().hasPassed()) {
                     throw e;
@@ -130,10 +131,8 @@ final class Claims {
                 rowsOf(batch.stream().filter(this::hasOutlastedItsRow).toList());
         Optional<Row> taken;
         try {
-            if (!maybeDeleted.isEmpty()) {
-                var _ = table.raise(connection, maybeDeleted);
-            }
-            taken = firstMissing(rows, check.passed(table, connection, rows));
+            Set<String> restored = maybeDeleted.isEmpty() ? Set.of() : table.raise(connection, maybeDeleted);
+            taken = firstOutdated(table, connection, without(restored, rows), check);
         } catch (SQLException e) {
             if (table.failureOf(e) == Failure.CHANGED_ROW) {
                 throw withCause(new LeaseLostException(rows.getFirst().name(), LossCause.TAKEN), e);
@@ -148,11 +147,16 @@ final class Claims {
         if (ended.isPresent()) {
             throw new LeaseLostException(ended.get().lockName(), LossCause.EXPIRED);
         }
+        batch.forEach(lease -> histories.computeIfPresent(
+                lease, (_, past) -> new History(past.claimNanos(), past.confirmations() + 1)));
     }
 
     private boolean hasOutlastedItsRow(Lease lease) {
-        long now = nanoTime.getAsLong();
-        return now - firstClaimNanos.getOrDefault(lease, now) >= RETENTION.toNanos();
+        return nanoTime.getAsLong() - historyOf(lease).claimNanos() >= RETENTION.toNanos();
+    }
+
+    private History historyOf(Lease lease) {
+        return histories.getOrDefault(lease, new History(nanoTime.getAsLong(), 0));
     }
 
     static void requireAutoCommit(Connection connection) throws SQLException {
@@ -180,12 +184,13 @@ final class Claims {
                 .toList();
     }
 
-    private static List<Row> rowsOf(List<Lease> leases) {
+    private List<Row> rowsOf(List<Lease> leases) {
         return leases.stream()
                 .map(lease -> new Row(
                         lease.lockName(),
                         tokenOf(lease),
-                        RETENTION.plus(lease.remaining()).toSeconds()))
+                        RETENTION.plus(lease.remaining()).toSeconds(),
+                        historyOf(lease).confirmations()))
                 .toList();
     }
 
@@ -197,8 +202,15 @@ final class Claims {
                                         + "' has no fencing token for the fence; use a store with tokens, or a quorum without tokens=unfenced"));
     }
 
-    private static Optional<Row> firstMissing(List<Row> rows, Set<String> names) {
-        return rows.stream().filter(row -> !names.contains(row.name())).findFirst();
+    private static Optional<Row> firstOutdated(
+            FenceTable table, FenceConnection connection, List<Row> rows, Check check) throws SQLException {
+        return rows.isEmpty()
+                ? Optional.empty()
+                : without(check.passed(table, connection, rows), rows).stream().findFirst();
+    }
+
+    private static List<Row> without(Set<String> names, List<Row> rows) {
+        return rows.stream().filter(row -> !names.contains(row.name())).toList();
     }
 
     private static Optional<Lease> firstEnded(List<Lease> leases) {

@@ -3,10 +3,7 @@ package com.example.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.LeaseLostException;
-import io.polylock.Leases;
 import io.polylock.LockManager;
-import io.polylock.jdbc.Claim;
 import io.polylock.jdbc.Fence;
 import io.polylock.jdbc.FencedTransactions;
 import io.polylock.servers.PostgresServer;
@@ -68,7 +65,7 @@ class FenceIT {
                 assertThat(faults.failureOf(moment, flush, () -> withJdbi(Jdbi.create(faults.dataSource()), locks)))
                         .isEmpty();
                 assertThat(faults.failureOf(moment, flush, () -> onAConnection(faults.dataSource(), locks)))
-                        .containsInstanceOf(LeaseLostException.class);
+                        .isEmpty();
             }
 
             assertThat(sql.select("SELECT cents FROM accounts ORDER BY id")
@@ -96,24 +93,10 @@ class FenceIT {
             throws SQLException, InterruptedException {
         // snippet: fence-connection
         Fence fence = Fence.of(dataSource); // once for each database
+        fence.createTable();
 
-        try (Leases leases = locks.acquireAll(List.of("accounts/1", "accounts/2"), Duration.ofSeconds(5));
-                Connection connection = dataSource.getConnection()) {
-            connection.setAutoCommit(false);
-            try {
-                Claim claim = fence.claimFirst(connection, Duration.ofSeconds(5), leases.all());
-                Claim.Watch watch = claim.abortOnLoss();
-                try (watch) {
-                    transfer(connection);
-                }
-                connection.commit();
-            } catch (Throwable e) {
-                connection.rollback();
-                throw e;
-            } finally {
-                connection.setAutoCommit(true);
-            }
-        }
+        fence.run(
+                locks, List.of("accounts/1", "accounts/2"), Duration.ofSeconds(5), connection -> transfer(connection));
         // end
     }
 

@@ -63,8 +63,6 @@ class ArchitectureTest {
             "io.polylock.redis.FencedWrites",
             "io.polylock.jdbc.FencedRows",
             "io.polylock.jdbc.Fence",
-            "io.polylock.jdbc.Fence$Action",
-            "io.polylock.jdbc.Fence$Work",
             "io.polylock.jdbc.FencedTransactions",
             "io.polylock.jdbc.ClaimRefusedException");
 

@@ -12,6 +12,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.ReleaseOutcome;
 import io.polylock.jdbc.Firewall;
+import io.polylock.jdbc.ForgetfulCounter;
 import io.polylock.jdbc.Outages;
 import io.polylock.jdbc.Pool;
 import io.polylock.jdbc.internal.driver.PlainSql;
@@ -94,6 +95,12 @@ class GaleraIT {
             threads.shutdown();
         }
         assertThat(tokens).hasSize(clients.size() * GRANTS).isSorted().doesNotHaveDuplicates();
+    }
+
+    @Test
+    void theFenceLosesNoUpdateOfHoldersOnDifferentNodes() throws Exception {
+        ForgetfulCounter.assertNoUpdateIsLost(
+                cluster.nodes().stream().map(MySqlServer::url).toList());
     }
 
     private static int mostHolders(MySqlServer node, AtomicInteger holders, List<Long> tokens)

@@ -15,6 +15,7 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
+import io.polylock.jdbc.ForgetfulCounter;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.JdbcLockBackendFactory;
 import io.polylock.jdbc.Outages;
@@ -194,6 +195,19 @@ class PgBouncerIT {
             CompletableFuture<Lease> next = waiting.lock("waited for").acquireAsync(Duration.ofSeconds(30));
             held.close();
             next.get(30, TimeUnit.SECONDS).close();
+        }
+    }
+
+    @Test
+    void theFenceLosesNoUpdateAndLeavesNoSetting() throws Exception {
+        try (PostgresServer data = PostgresServer.start();
+                PgBouncer pooler = PgBouncer.start(data, 2);
+                Connection other = DriverManager.getConnection(pooler.urlAt(pooler.port()))) {
+            String before = query(other, "SHOW synchronous_commit");
+
+            ForgetfulCounter.assertNoUpdateIsLost(List.of(pooler.urlAt(pooler.port())));
+
+            assertThat(query(other, "SHOW synchronous_commit")).isEqualTo(before);
         }
     }
 
