@@ -27,10 +27,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
+import org.redisson.config.BaseConfig;
 import org.redisson.config.Config;
 import org.redisson.config.NameMapper;
+import org.redisson.config.ReadMode;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -92,6 +95,35 @@ class RedisConnectionsIT {
             assertThat(connections()).allMatch(line -> line.contains(" db=3 "));
             blocked.cancel(true);
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"single server", "master"})
+    void keepsNoIdleConnectionIfRedissonKeepsNone(String topology) {
+        Config config = new Config().setNettyThreads(2);
+        BaseConfig<?> servers = topology.equals("master")
+                ? config.useMasterSlaveServers()
+                        .setMasterAddress(redis.url())
+                        .setReadMode(ReadMode.MASTER)
+                        .setMasterConnectionMinimumIdleSize(0)
+                        .setSubscriptionConnectionMinimumIdleSize(0)
+                : config.useSingleServer()
+                        .setAddress(redis.url())
+                        .setConnectionMinimumIdleSize(0)
+                        .setSubscriptionConnectionMinimumIdleSize(0);
+        servers.setTimeout(30_000);
+        servers.setIdleConnectionTimeout(500);
+        starter.withBean(
+                        RedissonClient.class,
+                        () -> Redisson.create(config),
+                        bean -> bean.setDestroyMethodName("shutdown"))
+                .run(context -> {
+                    LockManager manager = context.getBean(LockManager.class);
+                    assertThat(Application.isFree(manager, "a")).isTrue();
+
+                    Eventually.until(PATIENCE, () -> connections().isEmpty());
+                    assertThat(Application.isFree(manager, "a")).isTrue();
+                });
     }
 
     @Test

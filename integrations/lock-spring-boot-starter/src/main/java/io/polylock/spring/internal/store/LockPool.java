@@ -33,7 +33,7 @@ final class LockPool extends HikariDataSource {
         setThreadFactory(null);
         setScheduledExecutor(null);
         setMaximumPoolSize(size);
-        setMinimumIdle(1);
+        setMinimumIdle(getMinimumIdle() == 0 ? 0 : 1); // an open connection keeps a serverless database awake
         setInitializationFailTimeout(-1);
         setAutoCommit(true);
         setReadOnly(false);

@@ -13,6 +13,7 @@ import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.BaseMasterSlaveServersConfig;
 import org.redisson.config.Config;
+import org.redisson.config.SingleServerConfig;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /** Opens the backend on a small client with the settings of the application's, whose blocking commands can use up its pool. */
@@ -70,11 +71,12 @@ public final class RedissonOfApplication {
                 .setNettyThreads(2)
                 .setConnectionListener(null);
         if (config.isSingleConfig()) {
-            config.useSingleServer().setConnectionPoolSize(poolSize).setConnectionMinimumIdleSize(1);
+            SingleServerConfig server = config.useSingleServer().setConnectionPoolSize(poolSize);
+            server.setConnectionMinimumIdleSize(Math.min(1, server.getConnectionMinimumIdleSize()));
         } else {
             BaseMasterSlaveServersConfig<?> servers = servers(config);
             servers.setMasterConnectionPoolSize(poolSize);
-            servers.setMasterConnectionMinimumIdleSize(1);
+            servers.setMasterConnectionMinimumIdleSize(Math.min(1, servers.getMasterConnectionMinimumIdleSize()));
             servers.setSlaveConnectionMinimumIdleSize(Math.min(1, servers.getSlaveConnectionMinimumIdleSize()));
         }
         return config;
