@@ -92,7 +92,8 @@ public final class JdbcLockBackend implements LockBackend {
 
     /**
      * Uses a data source of the application and the table {@code polylock}: on PostgreSQL in the schema {@code public}, on MySQL and
-     * MariaDB in the database of the connection. Does not connect.
+     * MariaDB in the database of the connection. Does not connect. {@link #of(DataSource, JdbcOptions)} says what applies to a list of
+     * hosts.
      *
      * @param dataSource usually a pool; stays open when the backend is closed. On PostgreSQL, a pool other than HikariCP needs at
      *     least two connections
@@ -104,7 +105,8 @@ public final class JdbcLockBackend implements LockBackend {
     /**
      * Uses a data source of the application. Does not connect. For a HikariCP pool with a list of hosts, the backend opens as many
      * connections of its own with the same login, because only these show which host is the primary. With one host, it opens up to
-     * two for renewals while the application occupies the pool. See {@link #withSharedPool()}.
+     * two for renewals while the application occupies the pool. On any other data source with a list of hosts, each request is refused,
+     * because a lock could have two holders: open the manager with the URL, or see {@link #withSharedPool()}.
      *
      * @param dataSource usually a pool; stays open when the backend is closed. On PostgreSQL, a pool other than HikariCP needs at
      *     least two connections
@@ -144,9 +146,10 @@ public final class JdbcLockBackend implements LockBackend {
     }
 
     /**
-     * Returns the same backend, which runs all statements on the data source, even if that is a HikariCP pool. It then needs no pool of
-     * its own, but cannot see a second writable host, and renews no lease while the application holds all connections. Call this before
-     * the first request, and use and close the returned backend instead of this one.
+     * Returns the same backend, which runs all statements on the data source, even if that is a HikariCP pool or has a list of hosts. It
+     * then needs no pool of its own, but renews no lease while the application holds all connections. It checks no hosts, so a lock can
+     * have two holders unless only one host can ever commit. Call this before the first request, and use and close the returned backend
+     * instead of this one.
      */
     public JdbcLockBackend withSharedPool() {
         return new JdbcLockBackend(settings, target.forAnotherBackend().shared());

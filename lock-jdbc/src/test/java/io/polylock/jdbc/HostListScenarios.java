@@ -18,19 +18,12 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.io.IOException;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
 import java.util.stream.Stream;
-import javax.sql.DataSource;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.function.Executable;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** What a backend must do with a URL that lists two hosts, on every database. The servers do not replicate, so a lock shows its server. */
 public final class HostListScenarios {
@@ -81,10 +74,6 @@ public final class HostListScenarios {
         return Stream.of(
                 test("two writable hosts are refused", servers, HostListScenarios::refusesTwoWriters),
                 test("two proxies of one server", servers, HostListScenarios::acceptsTwoWaysToOneServer),
-                test(
-                        "a data source that alternates between two writers",
-                        servers,
-                        HostListScenarios::refusesAlternatingWriters),
                 test("roles swapped while both servers were stopped", servers, HostListScenarios::followsSwappedRoles),
                 test("former primary, own pool", servers, on -> on.avoidsAFormerPrimary(Pool.OWN)),
                 test("former primary, application's pool", servers, on -> on.avoidsAFormerPrimary(Pool.APPLICATION)),
@@ -93,7 +82,7 @@ public final class HostListScenarios {
                         "first calls on a pool that starts on the replica",
                         servers,
                         HostListScenarios::servesTheFirstCalls),
-                test("former primary, shared pool", servers, HostListScenarios::avoidsAFormerPrimaryOnASharedPool),
+                test("failover, shared pool", servers, HostListScenarios::followsTheDriverOfASharedPool),
                 test(
                         "a pool whose database is down at the start",
                         servers,
@@ -143,23 +132,6 @@ public final class HostListScenarios {
         }
     }
 
-    private void refusesAlternatingWriters() {
-        AtomicInteger connections = new AtomicInteger();
-        DataSource alternating = new DelegatingDataSource(new DriverManagerDataSource()) {
-            @Override
-            public Connection getConnection() throws SQLException {
-                return DriverManager.getConnection((connections.getAndIncrement() % 2 == 0 ? first : second).url());
-            }
-        };
-        try (LockBackend backend = JdbcLockBackend.of(alternating)) {
-            for (int i = 0; i < 4; i++) {
-                var _ = catchThrowable(() -> backend.tryAcquire(Outages.unused(Outages.PATIENCE)));
-            }
-
-            assertTwoWriters(backend);
-        }
-    }
-
     /** The firewall hides the time in which the restarted writer is not read-only yet. */
     private void followsSwappedRoles() throws IOException {
         Deadline longAfterTheStart = Deadline.in(Duration.ofSeconds(2));
@@ -199,23 +171,15 @@ public final class HostListScenarios {
         }
     }
 
-    private void avoidsAFormerPrimaryOnASharedPool() {
+    private void followsTheDriverOfASharedPool() {
         second.demote();
         try (Pool.Client client = Pool.withFullPool(
                 url + "&failOverReadOnly=false&hostRecheckSeconds=0", 2, JdbcLockBackend::withSharedPool)) {
             assertGrantsOn(first, client);
             first.kill();
-            // These servers have equal timelines, so the backend must see the second one read-only before its
-            // promotion.
-            Eventually.until(
-                    Outages.PATIENCE,
-                    () -> String.valueOf(failure(() -> client.backend().tryAcquire(Outages.unused(LIMIT))))
-                            .contains("read-only"));
             second.promote();
+
             assertGrantsOn(second, client);
-            first.restart();
-            second.kill();
-            assertGrantsNothing(client);
         }
     }
 

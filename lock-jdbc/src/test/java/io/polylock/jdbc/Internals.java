@@ -32,7 +32,7 @@ public final class Internals {
                 PoolState.of(pool, neverUsed),
                 pool,
                 sent -> {},
-                url -> Optional.empty(),
+                Optional.empty(),
                 pool::close);
     }
 

@@ -29,6 +29,49 @@ class MySqlSetupsIT {
     }
 
     @TestFactory
+    Stream<DynamicTest> formsWithSeveralWriters() {
+        return Stream.of(
+                        "mysql://127.0.0.1:$W,127.0.0.1:$R",
+                        "mysql://[127.0.0.1:$W,127.0.0.1:$R]",
+                        "mysql://(host=127.0.0.1,port=$W),(host=127.0.0.1,port=$R)",
+                        "mysql://address=(host=127.0.0.1)(port=$W),address=(host=127.0.0.1)(port=$R)",
+                        "mysql://polylock:@127.0.0.1:$W,polylock:@127.0.0.1:$R",
+                        "mysql:loadbalance://127.0.0.1:$W,localhost:$W",
+                        "mariadb://127.0.0.1:$W,localhost:$W",
+                        "mariadb:sequential://127.0.0.1:$W,127.0.0.1:$R",
+                        "mariadb:failover://127.0.0.1:$W,localhost:$W",
+                        "mariadb:loadbalance://127.0.0.1:$W,localhost:$W")
+                .map(form -> setups.refusedWithoutPool(form, urlOf(form)));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> replicationWithSeveralSources() {
+        return Stream.of(
+                        "mysql:replication://(host=127.0.0.1,port=$W,type=source),(host=localhost,port=$W,type=source)",
+                        "mariadb:replication://127.0.0.1:$W,address=(host=localhost)(port=$W)(type=primary)")
+                .map(form -> setups.refusedOnHikari(form, urlOf(form)));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> formsWithOneWriter() {
+        return Stream.of(
+                        "mysql://(host=127.0.0.1,port=$W)",
+                        "mysql:loadbalance://127.0.0.1:$W",
+                        "mysql:replication://127.0.0.1:$W,127.0.0.1:$R",
+                        "mysql:replication://(host=127.0.0.1,port=$R,type=replica),(host=127.0.0.1,port=$W,type=source)",
+                        "mariadb://address=(host=127.0.0.1)(port=$W)",
+                        "mariadb:sequential://127.0.0.1:$W",
+                        "mariadb:replication://127.0.0.1:$W,127.0.0.1:$R")
+                .map(form -> setups.onHikari(form, pool -> pool.setJdbcUrl(urlOf(form))));
+    }
+
+    /** The comma in an option separates no hosts. */
+    private static String urlOf(String form) {
+        return "jdbc:" + form.replace("$W", "" + WRITER.port()).replace("$R", "" + READER.port())
+                + "/polylock?user=polylock&sslMode=DISABLED&connectionAttributes=a:1,b:2";
+    }
+
+    @TestFactory
     Stream<DynamicTest> options() {
         return setups.withOptions(
                 list,

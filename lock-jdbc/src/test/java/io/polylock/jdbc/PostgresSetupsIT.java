@@ -11,7 +11,6 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.jdbc.internal.driver.PlainSql;
-import io.polylock.servers.LogCapture;
 import io.polylock.servers.PostgresPair;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
@@ -30,7 +29,6 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.logging.Level;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
@@ -58,6 +56,21 @@ class PostgresSetupsIT {
     @TestFactory
     Stream<DynamicTest> dataSources() {
         return Stream.concat(setups.onEachDataSource("one host", one), setups.onEachDataSource("a list", list));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> formsOfLists() {
+        String inOptions = "jdbc:postgresql:polylock?user=polylock&host=127.0.0.1,127.0.0.1&port=" + PAIR.primaryPort()
+                + "," + PAIR.replicaPort();
+        return Stream.of(
+                setups.refusedWithoutPool("with a password", list + "&password=example"),
+                setups.refusedWithoutPool("balanced", list + "&loadBalanceHosts=true"),
+                setups.refusedWithoutPool("in options", inOptions),
+                setups.refusedWithoutPool(
+                        "in encoded options",
+                        inOptions.replace("host=", "PGHOST=").replace(",", "%2C")),
+                setups.onHikari("hosts in options", pool -> pool.setJdbcUrl(inOptions)),
+                setups.withoutPool("a comma in another option", one + "&currentSchema=shop,public"));
     }
 
     @TestFactory
@@ -119,35 +132,6 @@ class PostgresSetupsIT {
                     pool.setUsername("orders");
                     pool.addDataSourceProperty("password", "example");
                 }));
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1})
-    void aPoolThatHasAllConnectionsOfItsRoleIsUsedAsItIs(int earlierLocks) throws Exception {
-        try (PostgresServer server = PostgresServer.start();
-                Connection admin = server.connectAsAdmin();
-                HikariDataSource pool = new HikariDataSource()) {
-            LockManager.open(server.url() + "&polylock.createTable=true").close();
-            pool.setJdbcUrl(server.url().replace("//", "//localhost:" + server.port() + ","));
-            pool.setMaximumPoolSize(1);
-            pool.getConnection().close();
-            try (LogCapture log = LogCapture.of("io.polylock", Level.WARNING);
-                    LockBackend backend = JdbcLockBackend.of(pool)) {
-                for (int i = 0; i < earlierLocks; i++) {
-                    var _ = granted(backend, Outages.unused(Outages.PATIENCE));
-                }
-                PlainSql.execute(admin, "ALTER ROLE polylock CONNECTION LIMIT 1");
-                Eventually.until(
-                        Outages.PATIENCE,
-                        () -> new JdbcTemplate(pool)
-                                .queryForList(
-                                        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'polylock' AND pid <> pg_backend_pid()")
-                                .isEmpty());
-
-                assertThat(granted(backend, Outages.unused(Outages.PATIENCE))).isPositive();
-                assertThat(log.messages()).singleElement().asString().contains("cannot see the other hosts");
-            }
-        }
     }
 
     @Test
@@ -215,7 +199,7 @@ class PostgresSetupsIT {
                     """.formatted(state));
             for (String url : List.of(server.url(), server.url().replace("//", "//localhost:" + server.port() + ","))) {
                 try (HikariDataSource pool = new HikariDataSource();
-                        LockBackend backend = JdbcLockBackend.of(pool).withSharedPool()) {
+                        LockBackend backend = JdbcLockBackend.of(pool)) {
                     pool.setJdbcUrl(url);
                     pool.setMaximumPoolSize(1);
                     JdbcTemplate sql = new JdbcTemplate(pool);

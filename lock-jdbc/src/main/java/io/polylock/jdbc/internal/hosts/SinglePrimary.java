@@ -77,9 +77,7 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
         if (primary.isEmpty()) {
             Survey survey = hosts.survey(hosts.names());
             if (!moveToFirst(withRole(Role.PRIMARY, survey), survey)) {
-                String follower =
-                        withRole(Role.FOLLOWER, survey).stream().findFirst().orElseThrow(() -> failureOf(survey));
-                return keep(hosts.contact(follower), Role.FOLLOWER);
+                return openOnFollower(survey);
             }
         }
         Succession current = primary.orElseThrow();
@@ -104,6 +102,17 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
     /** Reports a statement without an answer. */
     public void statementUnanswered(long sentNanos) {
         stalls.add(sentNanos);
+    }
+
+    /** A host without room may be the primary, and the error of a follower would hide that cause. */
+    private Connection openOnFollower(Survey survey) throws SQLException {
+        for (SQLException failure : survey.failures().values()) {
+            if (SqlErrors.isTooManyConnections(failure)) {
+                throw failure;
+            }
+        }
+        String follower = withRole(Role.FOLLOWER, survey).stream().findFirst().orElseThrow(() -> failureOf(survey));
+        return keep(hosts.contact(follower), Role.FOLLOWER);
     }
 
     private Connection openOnPrimary() throws SQLException {
@@ -204,7 +213,7 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
         requireClockNotAhead(one, survey.node(one), other, survey.node(other));
     }
 
-    static void requireClockNotAhead(String one, Node ofOne, String other, Node ofOther) throws SQLException {
+    private static void requireClockNotAhead(String one, Node ofOne, String other, Node ofOther) throws SQLException {
         Duration lead = ofOne.clock().leadOver(ofOther.clock());
         if (lead.compareTo(CLOCK_TOLERANCE) > 0) {
             throw SqlErrors.unsafeSetup("has a host " + one + " whose clock is " + lead.toMillis() + " ms ahead of "
@@ -260,7 +269,7 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
                         : noPrimary());
     }
 
-    static SQLException twoWritableHosts(String one, String other) {
+    private static SQLException twoWritableHosts(String one, String other) {
         return SqlErrors.unsafeSetup(
                 "has two writable hosts that are not one cluster, " + one + " and " + other
                         + ", so a lock could have two holders; make all but the primary read-only, or remove them from the URL");

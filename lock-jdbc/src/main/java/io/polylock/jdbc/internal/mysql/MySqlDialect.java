@@ -61,11 +61,6 @@ final class MySqlDialect implements Dialect {
     }
 
     @Override
-    public Node node(Connection connection, LockClock client) throws SQLException {
-        return MySqlNode.read(connection, client);
-    }
-
-    @Override
     public void ping(Connection connection) throws SQLException {
         PlainSql.execute(connection, "DO 1");
     }

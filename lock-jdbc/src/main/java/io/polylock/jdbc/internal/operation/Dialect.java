@@ -4,8 +4,6 @@ package io.polylock.jdbc.internal.operation;
 import io.polylock.LockBackendException;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.SqlAction;
-import io.polylock.jdbc.internal.hosts.Node;
-import io.polylock.spi.LockClock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -19,9 +17,6 @@ public interface Dialect {
      * ends a transaction that a pool without autocommit has begun for its own statements. Commits no write to a table of the database.
      */
     boolean makeIdle(Connection connection) throws SQLException;
-
-    /** Asks the server for its identity and its role. */
-    Node node(Connection connection, LockClock client) throws SQLException;
 
     /** Sends a request that changes nothing. */
     void ping(Connection connection) throws SQLException;

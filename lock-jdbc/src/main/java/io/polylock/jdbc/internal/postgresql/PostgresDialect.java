@@ -8,12 +8,10 @@ import io.polylock.jdbc.internal.driver.RowMapper;
 import io.polylock.jdbc.internal.driver.SqlAction;
 import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.driver.TimedConnection;
-import io.polylock.jdbc.internal.hosts.Node;
 import io.polylock.jdbc.internal.operation.BorrowedConnection;
 import io.polylock.jdbc.internal.operation.Dialect;
 import io.polylock.jdbc.internal.operation.PendingOperation;
 import io.polylock.jdbc.internal.operation.RunningStatement;
-import io.polylock.spi.LockClock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -49,11 +47,6 @@ final class PostgresDialect implements Dialect {
     @Override
     public boolean makeIdle(Connection connection) throws SQLException {
         return PostgresSession.makeIdle(connection);
-    }
-
-    @Override
-    public Node node(Connection connection, LockClock client) throws SQLException {
-        return PostgresSession.node(connection, client);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.polylock.spring.internal.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.metrics.micrometer.MicrometerMetricsTrackerFactory;
@@ -10,8 +11,8 @@ import com.zaxxer.hikari.util.Credentials;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
+import io.polylock.LockBackendException;
 import io.polylock.LockManager;
-import io.polylock.servers.LogCapture;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.RecordingSignalListener;
@@ -37,7 +38,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.logging.Level;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -61,6 +61,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
@@ -215,23 +216,71 @@ class JdbcStoreIT {
     @ParameterizedTest
     @CsvSource({"false,two", "true,one"})
     void aPoolWithAListOfHostsIsCopiedWithItsCurrentLoginUnlessItIsShared(String share, String user) {
-        try (LogCapture log = LogCapture.of("io.polylock", Level.WARNING)) {
-            pool.setJdbcUrl(pool.getJdbcUrl().replace("//", "//localhost:" + postgres.port() + ","));
-            application(pool, "polylock.create-table=true", "polylock.share-pool=" + share)
-                    .run(context -> {
-                        admin.execute("ALTER TABLE polylock ADD author text DEFAULT current_user");
-                        pool.setCredentials(Credentials.of("two", "p2"));
+        pool.setJdbcUrl(asList(pool.getJdbcUrl()));
+        application(pool, "polylock.create-table=true", "polylock.share-pool=" + share)
+                .run(context -> {
+                    admin.execute("ALTER TABLE polylock ADD author text DEFAULT current_user");
+                    pool.setCredentials(Credentials.of("two", "p2"));
 
-                        assertThat(Application.isFree(context.getBean(LockManager.class), "a"))
-                                .isTrue();
+                    assertThat(Application.isFree(context.getBean(LockManager.class), "a"))
+                            .isTrue();
 
-                        assertThat(admin.queryForList("SELECT author FROM polylock WHERE name = 'a'", String.class))
-                                .containsExactly(user);
-                        assertThat(pool.isRunning()).hasToString(share);
-                    });
+                    assertThat(admin.queryForList("SELECT author FROM polylock WHERE name = 'a'", String.class))
+                            .containsExactly(user);
+                    assertThat(pool.isRunning()).hasToString(share);
+                });
+    }
 
-            assertThat(log.messages().toString().contains("cannot see the other hosts"))
-                    .hasToString(share);
+    private static String asList(String url) {
+        return url.replace("//", "//localhost:" + postgres.port() + ",");
+    }
+
+    @Test
+    void anotherDataSourceWithAListOfHostsIsRefusedUnlessItIsShared() {
+        DataSource other = new DriverManagerDataSource(asList(pool.getJdbcUrl()), "one", "p1");
+        application(other, "polylock.create-table=true", "polylock.share-pool=true")
+                .run(context -> assertThat(Application.isFree(context.getBean(LockManager.class), "a"))
+                        .isTrue());
+
+        application(other).run(context -> {
+            DistributedLock lock = context.getBean(LockManager.class).lock("a");
+            assertThatExceptionOfType(LockBackendException.class)
+                    .isThrownBy(lock::tryAcquire)
+                    .withMessageContainingAll("several hosts", "polylock.url");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"one host", "a list"})
+    void aNewPoolWithAListOfHostsIsCopiedToo(String before) {
+        try (HikariDataSource next = new HikariDataSource()) {
+            next.setJdbcUrl(asList(pool.getJdbcUrl()) + "?ApplicationName=next");
+            next.setCredentials(Credentials.of("two", "p2"));
+            next.setMaximumPoolSize(1);
+            if (before.equals("a list")) {
+                pool.setJdbcUrl(asList(pool.getJdbcUrl()));
+            }
+            DelegatingDataSource refreshed = new DelegatingDataSource(pool);
+            application(refreshed, "polylock.create-table=true").run(context -> {
+                LockManager manager = context.getBean(LockManager.class);
+                refreshed.setTargetDataSource(next);
+                assertThat(Application.isFree(manager, "a")).isTrue();
+
+                try (var _ = next.getConnection()) {
+                    assertThat(Application.isFree(manager, "b")).isTrue();
+                }
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0,0", "1,1", "8,1"})
+    void keepsAnIdleConnectionOnlyIfThePoolDoes(int ofApplication, int ofLocks) {
+        pool.setMaximumPoolSize(8);
+        pool.setMinimumIdle(ofApplication);
+        try (LockPool locks = new LockPool(pool, 4)) {
+            assertThat(session(locks)).startsWith("one");
+            assertThat(locks.getHikariConfigMXBean().getMinimumIdle()).isEqualTo(ofLocks);
         }
     }
 
