@@ -133,9 +133,10 @@ class MigratingIT {
             Names names = application.getBean(Names.class);
 
             assertThat(List.<Object>of(List.of(1, 2), Size.LARGE))
-                    .allSatisfy(id -> assertThat(names.asInTheManual(id))
-                            .isEqualTo("stock:" + id)
-                            .isNotEqualTo(names.withoutToString(id)));
+                    .allSatisfy(id -> assertThat(names.asInTheManual(id)).isEqualTo("stock:" + id));
+            assertThat(names.withoutToString(Size.LARGE)).isEqualTo("stock:LARGE");
+            assertThatCode(() -> names.withoutToString(List.of(1, 2)))
+                    .hasMessageContaining("puts a collection into one name");
         }
     }
 

@@ -33,6 +33,10 @@ class ResilientMethodsTest {
         @Retryable(maxRetries = 2, delay = 1)
         @Locked("parcel")
         public int deliver() {
+            return ring();
+        }
+
+        private int ring() {
             tokens.add(CurrentLease.get().fencingToken().orElseThrow());
             if (tokens.size() < 3) {
                 throw new IllegalStateException("nobody at home");
@@ -43,7 +47,7 @@ class ResilientMethodsTest {
         @Retryable(maxRetries = 2, delay = 1)
         @Locked(value = "round", ifLocked = IfLocked.SKIP, minHold = "1h")
         public Integer deliverOnce() {
-            return deliver();
+            return ring();
         }
     }
 
