@@ -2,6 +2,7 @@
 package io.polylock.engine.internal.integration;
 
 import io.polylock.Lease;
+import io.polylock.LeaseLostException;
 import io.polylock.LockException;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +28,9 @@ public interface RenewableLease extends Lease {
      * @return the leases of other managers
      */
     List<RenewableLease> renewTogether(List<RenewableLease> leases);
+
+    /** Returns the exception for a lease that is not held. */
+    LeaseLostException loss();
 
     /** Tells the listeners and the log that a step after the grant, such as a claim of the fence, has failed the call of this lease. */
     void reportFailure(LockException failure);

@@ -135,7 +135,7 @@ public final class LeaseHandle implements RenewableLease {
         }
     }
 
-    /** The exception for a lease that is not held. */
+    @Override
     public LeaseLostException loss() {
         callers().execute(lease::loseIfExpired); // The timer may not have found the cause yet.
         Optional<LossCause> cause = lossCause()

@@ -9,6 +9,7 @@ import io.polylock.LockListener;
 import io.polylock.LockManager;
 import io.polylock.LockMode;
 import io.polylock.LockTimeoutException;
+import io.polylock.LossCause;
 import io.polylock.ManagerOptions;
 import io.polylock.engine.internal.integration.RenewableLease;
 import io.polylock.engine.internal.support.FullHeap;
@@ -77,7 +78,11 @@ public final class EveryCall implements Callable<Set<String>> {
             lease.onLost(_ -> {});
             var _ = List.of(lease.isHeld(), lease.remaining(), lease.toString(), locks.holder("a"), lock.tryAcquire());
             lock.withTtl(WAIT).extend(lease);
-            ((RenewableLease) lease).renewNow(WAIT);
+            RenewableLease renewable = (RenewableLease) lease;
+            renewable.renewNow(WAIT);
+            var _ = renewable.renewTogether(List.of(renewable));
+            renewable.reportFailure(LockTimeoutException.ofUsedUpWait("a", SHORT));
+            renewable.reportFailure(new LeaseLostException("a", LossCause.TAKEN));
             var _ = locks.feature(Inspection.class).orElseThrow().inspect(new LockName("a"), WAIT);
         }
         lock.tryAcquire().orElseThrow().close();
@@ -136,6 +141,7 @@ public final class EveryCall implements Callable<Set<String>> {
             lock.extend(lease);
             return true;
         });
+        var _ = ((RenewableLease) lease).loss();
         CompletableFuture<Boolean> told = new CompletableFuture<>();
         lease.onLost(_ -> told.complete(true));
         told.get();
