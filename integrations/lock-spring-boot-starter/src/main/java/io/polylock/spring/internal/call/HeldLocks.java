@@ -6,6 +6,7 @@ import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
 import io.polylock.LockMode;
 import io.polylock.LossCause;
+import io.polylock.engine.internal.integration.RenewableLease;
 import io.polylock.engine.internal.integration.ThreadHolds;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.method.LockSettings;
@@ -49,7 +50,7 @@ public final class HeldLocks {
     private final Map<String, LossCause> losses = new ConcurrentHashMap<>();
     private final List<Work> work = new CopyOnWriteArrayList<>();
     private volatile Claimed claimed = Claimed.NOTHING;
-    private volatile boolean keptByUncheckedTransaction;
+    private volatile boolean dataChecked;
 
     /** @param release releases the leases, and throws if one of them was lost */
     HeldLocks(LockedCall call, List<Lease> leases, Runnable release) {
@@ -115,13 +116,13 @@ public final class HeldLocks {
         return Objects.requireNonNull(settings.get(name));
     }
 
-    /** The transaction that keeps the locks began before them, and nothing has checked its data for that yet. */
-    void keepInUncheckedTransaction() {
-        keptByUncheckedTransaction = true;
+    /** The data of the caller is current since the grant, so later calls in its transaction need no check. */
+    void markDataChecked() {
+        dataChecked = true;
     }
 
-    boolean isKeptByUncheckedTransaction() {
-        return keptByUncheckedTransaction;
+    boolean isDataChecked() {
+        return dataChecked;
     }
 
     /** A commit counts only if the fence covers all locks, and no asynchronous work follows. */
@@ -159,8 +160,11 @@ public final class HeldLocks {
 
     void requireHeld(Lease lease) {
         if (!lease.isHeld()) {
-            // The cause may arrive later than the end of the validity.
-            throw new LeaseLostException(lease.lockName(), losses.getOrDefault(lease.lockName(), LossCause.EXPIRED));
+            // The action that learns the cause may run later.
+            throw lease instanceof RenewableLease ofEngine
+                    ? ofEngine.loss()
+                    : new LeaseLostException(
+                            lease.lockName(), losses.getOrDefault(lease.lockName(), LossCause.EXPIRED));
         }
     }
 

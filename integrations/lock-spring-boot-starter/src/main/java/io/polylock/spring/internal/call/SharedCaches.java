@@ -67,7 +67,7 @@ public final class SharedCaches implements BeanPostProcessor, SmartInitializingS
         this.properties = SingletonSupplier.of(() -> beans.getBean(PolylockProperties.class));
     }
 
-    /** Warns if the release cannot wait for a cache, or throws {@link IllegalStateException} if the application prefers a refusal. */
+    /** Throws {@link IllegalStateException} if the release cannot wait for a cache, unless the locks guard no data. */
     public void watchFor(LockedCall call) {
         if (!needed) {
             watchAll();

@@ -72,6 +72,11 @@ final class CallerTransactions implements Transactions.Caller {
     }
 
     @Override
+    public void share(HeldLocks locks) {
+        OpenTransaction.writable().forEach(transaction -> transaction.share(locks));
+    }
+
+    @Override
     public boolean keep(HeldLocks locks) {
         if (call.method().releaseAfter() == ReleaseAfter.OWN_TRANSACTION) {
             return false;
