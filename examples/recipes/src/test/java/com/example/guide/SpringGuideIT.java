@@ -193,7 +193,7 @@ class SpringGuideIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"false", "true"})
-    void eachExampleBooksOnceIfTheStoreLosesItsData(String fence) {
+    void eachExampleBooksOnceOrNotAtAllIfTheStoreLosesItsData(String fence) {
         try (RedisServer redis = RedisServer.start();
                 var onRedis = SpringApplication.run(
                         Setup.class,
@@ -212,9 +212,13 @@ class SpringGuideIT {
 
                     Optional<Throwable> failure = FAULTS.failureOf(moment, () -> redis.ask("FLUSHALL"), example);
 
-                    assertThat(bank.balance(1)).isEqualTo(before - 50);
+                    boolean isRolledBack = moment == CommitFaults.Moment.BEFORE;
+                    assertThat(bank.balance(1)).isEqualTo(isRolledBack ? before : before - 50);
                     assertThat(failure.map(Throwable::getClass))
-                            .isEqualTo(fence.equals("true") ? Optional.empty() : Optional.of(LeaseLostException.class));
+                            .isEqualTo(
+                                    fence.equals("true") && !isRolledBack
+                                            ? Optional.empty()
+                                            : Optional.of(LeaseLostException.class));
                 }
             }
         }

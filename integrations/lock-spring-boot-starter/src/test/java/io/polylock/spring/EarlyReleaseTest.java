@@ -55,8 +55,8 @@ class EarlyReleaseTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @AutoClose
-    private static final ConfigurableApplicationContext CONTEXT = Application.start(
-            Setup.class, "polylock.url=memory:EarlyReleaseTest", "polylock.wait-for=30s");
+    private static final ConfigurableApplicationContext CONTEXT =
+            Application.start(Setup.class, "polylock.url=memory:EarlyReleaseTest", "polylock.wait-for=30s");
 
     private final Orders orders = CONTEXT.getBean(Orders.class);
     private final TransactionTemplate transaction =
@@ -98,6 +98,11 @@ class EarlyReleaseTest {
         @Transactional
         public Object add(int id, Object result) {
             database.update("INSERT INTO orders VALUES (?)", id);
+            return result;
+        }
+
+        @Locked(value = "partner", fenced = false)
+        public Object askPartner(Object result) {
             return result;
         }
 
@@ -181,6 +186,16 @@ class EarlyReleaseTest {
                 .withMessageContainingAll("Orders.add", "work that runs later");
 
         assertThat(orders.has(2)).isFalse();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void anUnfinishedResultOfALockThatGuardsNoDataCausesAWarning(CapturedOutput log) {
+        Box result = new Box(new CompletableFuture<String>());
+
+        assertThat(orders.askPartner(result)).isSameAs(result);
+
+        assertThat(log).contains("Orders.askPartner may release its lock");
     }
 
     @Test

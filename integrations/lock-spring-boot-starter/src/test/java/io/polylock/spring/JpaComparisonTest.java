@@ -46,20 +46,24 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ClassUtils;
 
 /**
- * Runs requests with open-in-view twice: without a lock after another process has written, and with a lock while it writes between the
- * first query and the lock. Both must see and store the same. Reports of stale data are refusals here.
+ * Runs requests with open-in-view or a transaction twice: without a lock after another process has written, and with a lock while it writes
+ * between the first query and the lock. Both must see and store the same.
  */
 class JpaComparisonTest {
 
     private static final String URL = "jdbc:h2:mem:JpaComparisonTest;DB_CLOSE_DELAY=-1";
+    private static final String NEW_VERSION = "UPDATE coupon SET amount = 100, version = 1";
     private static final String NEW_ITEM = "INSERT INTO item (id, amount, cart_id) VALUES (3, 3, 1)";
 
     @AutoClose
@@ -225,7 +229,7 @@ class JpaComparisonTest {
                             Gift gift = (Gift) em.find(Coupon.class, 2L);
                             return () -> gift.worth += ++gift.amount;
                         },
-                        "UPDATE coupon SET amount = 100, version = 1",
+                        NEW_VERSION,
                         "UPDATE gift SET worth = 100"),
                 row(
                         "composite id, formula and eager collection",
@@ -282,6 +286,14 @@ class JpaComparisonTest {
                     });
                     return () -> cart.price + " " + cart.changed + " " + cart.code + cart.amount++;
                 }),
+                row("child that the request has saved without adding it", em -> {
+                    List<Item> items = loaded(cart(em).items);
+                    earlierCall(() -> {
+                        em.persist(JpaShop.newItem(cart(em)));
+                        em.flush();
+                    });
+                    return sum(em, items);
+                }),
                 row("native query with a version", em -> {
                     Gift gift = nativeResult(
                             em,
@@ -327,7 +339,7 @@ class JpaComparisonTest {
                         "inverse side that the request has not maintained",
                         em -> {
                             List<Item> items = loaded(cart(em).items);
-                            earlierCall(() -> em.persist(JpaShop.newItem(cart(em))));
+                            earlierCall(() -> items.getLast().cart = null);
                             return sum(em, items);
                         },
                         "a write of this request"),
@@ -400,8 +412,59 @@ class JpaComparisonTest {
     }
 
     @ParameterizedTest
+    @MethodSource("requests")
+    void withoutAnotherWriterTheLockChangesNothingInTheTransactionOfTheCaller(Request request) {
+        setNotesOfTransactions(Boolean.TRUE);
+
+        assertThat(inTransaction(em -> service.locked(request.apply(em))))
+                .isEqualTo(inTransaction(em -> service.unlocked(request.apply(em))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("requestsAndWrites")
+    void theFirstCallOfAJvmSeesTheWriteOfAnotherProcessInTheTransactionOfItsCaller(Request request, String write) {
+        List<Object> serial = inTransaction(em -> {
+            otherProcess.update(write);
+            return service.unlocked(request.apply(em));
+        });
+        Supplier<List<Object>> concurrent = () -> inTransaction(em -> {
+            Supplier<Object> work = request.apply(em);
+            otherProcess.update(write);
+            return service.locked(work);
+        });
+        setNotesOfTransactions(Boolean.FALSE);
+
+        if (write.equals(NEW_VERSION)) {
+            assertThatExceptionOfType(OptimisticLockingFailureException.class)
+                    .isThrownBy(concurrent::get)
+                    .withMessageContaining("@Version");
+        } else {
+            assertThat(concurrent.get()).isEqualTo(serial);
+        }
+    }
+
+    /** The starter keeps for the whole JVM whether a call has compared the entities of a transaction. */
+    private static void setNotesOfTransactions(Object state) {
+        ReflectionTestUtils.setField(
+                ClassUtils.resolveClassName("io.polylock.spring.internal.hibernate.EntityHistory", null),
+                "notesTransactions",
+                state);
+    }
+
+    @Test
+    void aChildOfTheRequestThatAnotherProcessHasMovedIsSeen() {
+        inRequest(em -> {
+            List<Item> items = loaded(cart(em).items);
+            earlierCall(() -> em.persist(new Item()));
+            otherProcess.update("UPDATE item SET cart_id = 1");
+
+            return assertThat(service.locked(items::size)).isEqualTo(3);
+        });
+    }
+
+    @ParameterizedTest
     @MethodSource("ambiguousRequests")
-    void anAmbiguousDifferenceIsReportedAndLeftAlone(Request request, List<String> cause) {
+    void anAmbiguousDifferenceIsRefusedAndLeftAlone(Request request, List<String> cause) {
         assertThat(inRequest(em -> {
                     Supplier<Object> work = request.apply(em);
                     assertThatIllegalStateException()
@@ -417,10 +480,8 @@ class JpaComparisonTest {
         inRequest(em -> {
             Item item = nativeResult(em, Item.class, "SELECT * FROM item WHERE id = 1");
             otherProcess.update("UPDATE item SET amount = 100");
-            assertThatIllegalStateException().isThrownBy(() -> service.locked(() -> item.amount++));
 
-            return assertThatExceptionOfType(OptimisticLockingFailureException.class)
-                    .isThrownBy(() -> service.unlocked(() -> item.amount++));
+            return assertThatIllegalStateException().isThrownBy(() -> service.locked(() -> item.amount++));
         });
 
         assertThat(otherProcess.queryForList("SELECT amount FROM item", Long.class))
@@ -466,22 +527,31 @@ class JpaComparisonTest {
                 .isEqualTo(3);
     }
 
-    /** Returns the result of the request, and all rows after it. */
     private List<Object> inRequest(Function<EntityManager, Object> request) {
+        return withNewRows(() -> {
+            try (EntityManager entities = factory.createEntityManager()) {
+                TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(entities));
+                return request.apply(entities);
+            } finally {
+                TransactionSynchronizationManager.unbindResource(factory);
+            }
+        });
+    }
+
+    private List<Object> inTransaction(Function<EntityManager, Object> request) {
+        return withNewRows(() ->
+                service.unlocked(() -> request.apply(SharedEntityManagerCreator.createSharedEntityManager(factory))));
+    }
+
+    /** Returns the result of the request, and all rows after it. */
+    private List<Object> withNewRows(Supplier<Object> request) {
         List<String> tables = JpaShop.ROWS.stream()
                 .map(row -> row.substring(0, row.indexOf(' ')))
                 .toList();
         otherProcess.execute("DROP TABLE IF EXISTS total");
-        IntStream.range(0, tables.size())
-                .forEach(i -> otherProcess.update("DELETE FROM " + tables.get(tables.size() - 1 - i)));
+        tables.reversed().forEach(table -> otherProcess.update("DELETE FROM " + table));
         JpaShop.ROWS.forEach(row -> otherProcess.update("INSERT INTO " + row));
-        try (EntityManager entities = factory.createEntityManager()) {
-            TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(entities));
-            return List.of(
-                    request.apply(entities), tables.stream().map(this::rows).toList());
-        } finally {
-            TransactionSynchronizationManager.unbindResource(factory);
-        }
+        return List.of(request.get(), tables.stream().map(this::rows).toList());
     }
 
     private List<String> rows(String table) {

@@ -40,6 +40,7 @@ import org.hibernate.annotations.FilterDef;
 import org.hibernate.annotations.Formula;
 import org.hibernate.annotations.Immutable;
 import org.hibernate.annotations.SQLRestriction;
+import org.jspecify.annotations.Nullable;
 
 /** Entities with the mappings that applications use, and their rows. */
 @SuppressWarnings("NullAway") // Hibernate sets the fields.
@@ -173,6 +174,7 @@ final class JpaShop {
         long amount;
 
         @ManyToOne
+        @Nullable
         Cart cart;
     }
 

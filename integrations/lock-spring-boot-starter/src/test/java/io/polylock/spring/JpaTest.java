@@ -13,6 +13,7 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import jakarta.persistence.JoinColumn;
+import jakarta.persistence.LockModeType;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
 import jakarta.persistence.PreUpdate;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.hibernate.annotations.DynamicUpdate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -36,9 +38,11 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
 import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
@@ -46,6 +50,7 @@ import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -80,12 +85,19 @@ class JpaTest {
         }
 
         @Bean
+        JdbcTransactionManager reports() {
+            return new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+        }
+
+        @Bean
+        @Primary
         JpaTransactionManager transactions(EntityManagerFactory factory) {
             return new JpaTransactionManager(factory);
         }
     }
 
     @Entity(name = "account")
+    @DynamicUpdate
     static class Account {
         @Id
         long id;
@@ -133,6 +145,11 @@ class JpaTest {
     }
 
     static class Bank {
+        @Locked(value = "partner", permits = "2")
+        public void limited(Runnable work) {
+            work.run();
+        }
+
         @Locked("accounts")
         @Transactional
         public void close(List<Account> accounts) {
@@ -268,16 +285,106 @@ class JpaTest {
         assertThat(CONTEXT.getBean(LockManager.class).holder("accounts")).isEmpty();
     }
 
+    private static void inTransaction(Runnable work) {
+        new TransactionTemplate(CONTEXT.getBean(JpaTransactionManager.class)).executeWithoutResult(_ -> work.run());
+    }
+
+    private Account outdatedAccount() {
+        Account account = account(1);
+        otherProcess.update("UPDATE account SET balance = 100 WHERE id = 1");
+        return account;
+    }
+
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void warnsIfTheTransactionOfTheCallerHasEntitiesFromBeforeTheLock(CapturedOutput log) {
-        TransactionTemplate caller = new TransactionTemplate(CONTEXT.getBean(JpaTransactionManager.class));
-        caller.executeWithoutResult(status -> bank.run(() -> {}));
-        assertThat(log).doesNotContain("transaction of its caller");
+    void theEntitiesOfTheTransactionOfTheCallerAreMadeCurrent(CapturedOutput log) {
+        inTransaction(() -> {
+            Account account = outdatedAccount();
+            account(2).balance = 7;
+            bank.run(() -> account.balance++);
+        });
 
-        account(1);
-        caller.executeWithoutResult(status -> bank.run(() -> {}));
-        assertThat(log).contains("transaction of its caller", "spring.jpa.open-in-view=false");
+        assertThat(balances()).containsExactly(101L, 7L);
+        assertThat(log).doesNotContain("Bank.");
+    }
+
+    @Test
+    void aRowOfWhichTheCallerHasWrittenOtherColumnsIsMadeCurrent() {
+        inTransaction(() -> {
+            Account account = outdatedAccount();
+            account.changed = Instant.EPOCH;
+            entities.flush();
+            bank.run(() -> account.balance++);
+        });
+
+        assertThat(balances()).containsExactly(101L, 0L);
+    }
+
+    @Test
+    void aRowThatTheCallerHasLockedAfterLoadingItIsMadeCurrent() {
+        inTransaction(() -> {
+            Account account = outdatedAccount();
+            entities.lock(account, LockModeType.PESSIMISTIC_WRITE);
+            bank.run(() -> {
+                assertThat(entities.getLockMode(account)).isEqualTo(LockModeType.PESSIMISTIC_WRITE);
+                account.balance++;
+            });
+        });
+
+        assertThat(balances()).containsExactly(101L, 0L);
+    }
+
+    @Test
+    void theEntitiesOfOpenInViewAreMadeCurrentInATransactionOfAnotherManager() {
+        Account account = outdatedAccount();
+
+        new TransactionTemplate(CONTEXT.getBean(JdbcTransactionManager.class))
+                .executeWithoutResult(_ -> bank.run(() -> account.balance++));
+
+        assertThat(balances()).containsExactly(101L, 0L);
+    }
+
+    @Test
+    void aRefusedCallIsRefusedAgainAlthoughItsTransactionKeepsTheLock() {
+        inTransaction(() -> {
+            Account account = outdatedAccount();
+            account.changed = Instant.EPOCH;
+            for (int attempt = 0; attempt < 2; attempt++) {
+                assertThatExceptionOfType(OptimisticLockingFailureException.class)
+                        .isThrownBy(() -> bank.run(() -> account.balance++))
+                        .withMessageContaining("unsaved change");
+            }
+        });
+
+        assertThat(balances()).containsExactly(100L, 0L);
+    }
+
+    @Test
+    void aLockThatGuardsNoDataLeavesTheEntitiesAlone() {
+        Account account = outdatedAccount();
+        account.changed = Instant.EPOCH;
+        List<Long> seen = new ArrayList<>();
+
+        bank.limited(() -> seen.add(account.balance));
+        inTransaction(() -> bank.limited(() -> seen.add(account.balance)));
+
+        assertThat(seen).containsExactly(0L, 0L);
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aListenerThatMayReadTheEntitiesOfItsFinishedTransactionGetsAWarning(CapturedOutput log) {
+        inTransaction(() -> {
+            account(1);
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                    bank.run(() -> {});
+                }
+            });
+        });
+
+        assertThat(log).contains("Bank.run may read the old entities of a finished transaction");
     }
 
     @Test

@@ -24,15 +24,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfiguration;
 import org.springframework.boot.data.mongodb.autoconfigure.DataMongoReactiveAutoConfiguration;
 import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
 import org.springframework.boot.mongodb.autoconfigure.MongoReactiveAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.MongoTransactionManager;
@@ -137,10 +134,9 @@ class MongoTransactionTest {
                         "spring.mongodb.uri=" + server.url(), "polylock.answer-within=20s", "polylock.wait-for=30s");
     }
 
-    private static void inShop(String staleData, Consumer<Shop> test) {
+    private static void inShop(Consumer<Shop> test) {
         application()
                 .withUserConfiguration(Blocking.class)
-                .withPropertyValues("polylock.stale-data=" + staleData)
                 .run(context -> test.accept(new Shop(
                         context.getBean(Orders.class),
                         context.getBean(MongoTemplate.class),
@@ -149,7 +145,7 @@ class MongoTransactionTest {
 
     @Test
     void keepsTheLockUntilTheTransactionOfTheMethodOrOfItsCallerHasCommitted() {
-        inShop("fail", shop -> {
+        inShop(shop -> {
             List<String> states = new ArrayList<>();
             shop.orders().change(id, () -> insertAndWatch(shop, states));
             states.add(state());
@@ -179,7 +175,7 @@ class MongoTransactionTest {
 
     @Test
     void aRollbackReleasesTheLockAndDoesNotUndoTheGrant() {
-        inShop("fail", shop -> {
+        inShop(shop -> {
             List<Long> tokens = new ArrayList<>();
             Runnable failing = () -> shop.orders().change(id, () -> {
                 shop.insert(id);
@@ -236,28 +232,35 @@ class MongoTransactionTest {
 
     /** MongoDB reports a conflict only if the transaction writes the very document that has changed. */
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void warnsOfASnapshotFromBeforeTheLock(CapturedOutput log) {
-        inShop(
-                "warn",
-                shop -> shop.inTransaction(() -> {
-                    assertThat(shop.sees("another order")).isFalse();
-                    orders().insertOne(new Document("_id", id));
-                    shop.orders().change(id, () -> {
-                        assertThat(shop.sees(id)).isFalse();
-                        shop.insert(id + " again");
-                    });
-                }));
+    void refusesASnapshotThatHidesTheWriteOfThePreviousHolder() {
+        inShop(shop -> shop.inTransaction(() -> {
+            assertThat(shop.sees("another order")).isFalse();
+            orders().insertOne(new Document("_id", id));
+            assertThat(shop.sees(id)).isFalse();
 
-        assertThat(orders().countDocuments(new Document("_id", id + " again"))).isOne();
-        assertThat(log)
-                .containsOnlyOnce("the MongoDB transaction of its caller keeps the snapshot")
-                .contains("put all @Locked annotations on the method that begins the transaction");
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> shop.orders().change(id, () -> shop.insert(id + " again")))
+                    .withMessageContainingAll(
+                            "Orders.change", "put all @Locked annotations on the method that begins the transaction");
+        }));
+
+        assertThat(orders().countDocuments(new Document("_id", id + " again"))).isZero();
     }
 
     @Test
-    void canRefuseACallAfterAReadOrAWriteOfItsTransaction() {
-        inShop("fail", shop -> {
+    void aLockThatTheStoreHasForgottenPreventsTheCommit() {
+        inShop(shop -> assertThatExceptionOfType(LeaseLostException.class)
+                .isThrownBy(() -> shop.orders().change(id, () -> {
+                    shop.insert(id);
+                    assertThat(elsewhere.revoke(lock())).isPresent();
+                })));
+
+        assertThat(state()).isEqualTo("free, empty");
+    }
+
+    @Test
+    void refusesACallAfterAReadOrAWriteOfItsTransaction() {
+        inShop(shop -> {
             for (Runnable first : List.<Runnable>of(() -> shop.sees(id), () -> shop.insert(id))) {
                 assertThatIllegalStateException()
                         .isThrownBy(() -> shop.inTransaction(() -> {
@@ -271,7 +274,7 @@ class MongoTransactionTest {
 
     @Test
     void acceptsTheCallsThatSeeCurrentData() {
-        inShop("fail", shop -> {
+        inShop(shop -> {
             shop.inTransaction(() -> {
                 orders().insertOne(new Document("_id", id));
                 shop.orders().change(id, () -> assertThat(shop.sees(id)).isTrue());

@@ -234,14 +234,11 @@ class RedisCacheIT {
     }
 
     @Test
-    void warnsOnceOfInfinispansReactiveMode(CapturedOutput log) {
-        runner.withPropertyValues("infinispan.remote.reactive=true", "polylock.stale-data=warn")
-                .run(context -> {
-                    context.getBean(Shop.class).blocking(() -> {});
-                    context.getBean(Shop.class).blocking(() -> {});
-                });
-
-        assertThat(log).containsOnlyOnce("turn off the reactive mode of Infinispan");
+    void refusesInfinispansReactiveMode() {
+        runner.withPropertyValues("infinispan.remote.reactive=true")
+                .run(context -> assertThatIllegalStateException()
+                        .isThrownBy(() -> context.getBean(Shop.class).blocking(() -> {}))
+                        .withMessageContaining("turn off the reactive mode of Infinispan"));
     }
 
     @Test

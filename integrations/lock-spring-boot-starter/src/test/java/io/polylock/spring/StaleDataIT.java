@@ -2,18 +2,29 @@
 package io.polylock.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.Lease;
+import io.polylock.LockManager;
 import io.polylock.servers.MySqlServer;
 import io.polylock.servers.PostgresServer;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -56,11 +67,14 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * A caller reads a row, the previous holder changes it, and a method reads it again. The locked method must see the change, or be
- * refused. It may be refused only where the same method without the lock sees the old row.
+ * refused. It may be refused only where the same method without the lock sees the old row, and never with {@code READ COMMITTED}.
  */
 class StaleDataIT {
 
     private static final String QUERY = "SELECT amount FROM supply";
+    private static final int CONNECTIONS = 3;
+    private static final Set<Seen> ALWAYS_RIGHT = Set.of(Seen.CURRENT);
+    private static final Set<Seen> RIGHT_OR_REFUSED = Set.of(Seen.CURRENT, Seen.REFUSED);
 
     @Entity(name = "supply")
     static class Supply {
@@ -118,8 +132,8 @@ class StaleDataIT {
         HikariDataSource pool(Environment settings) {
             HikariDataSource pool = new HikariDataSource();
             pool.setJdbcUrl(settings.getRequiredProperty("url"));
-            pool.setMaximumPoolSize(3);
-            pool.setAutoCommit(settings.getRequiredProperty("auto-commit", Boolean.class));
+            pool.setMaximumPoolSize(CONNECTIONS);
+            pool.setAutoCommit(settings.getProperty("auto-commit", Boolean.class, true));
             pool.setTransactionIsolation(settings.getProperty("isolation"));
             return pool;
         }
@@ -157,35 +171,127 @@ class StaleDataIT {
 
     @Test
     @Tag("gate")
-    void onPostgreSql() {
+    void onPostgreSql() throws Exception {
         try (PostgresServer server = PostgresServer.start()) {
-            compare(server.url(), "auto-commit=true");
-            compare(server.url(), "auto-commit=false", "isolation=TRANSACTION_REPEATABLE_READ");
-            compare(server.url(), "auto-commit=true", "jpa=true");
-            compare(server.url(), "auto-commit=false", "isolation=TRANSACTION_SERIALIZABLE", "jpa=true");
+            compare(server.url(), ALWAYS_RIGHT, "auto-commit=true");
+            compare(server.url(), RIGHT_OR_REFUSED, "auto-commit=false", "isolation=TRANSACTION_REPEATABLE_READ");
+            compare(server.url(), ALWAYS_RIGHT, "auto-commit=true", "jpa=true");
+            compare(
+                    server.url(),
+                    RIGHT_OR_REFUSED,
+                    "auto-commit=false",
+                    "isolation=TRANSACTION_SERIALIZABLE",
+                    "jpa=true");
+            onlyATransactionWithAStatementIsRefused(server.url(), "isolation=TRANSACTION_REPEATABLE_READ");
+            onlyATransactionWithAStatementIsRefused(server.url(), "isolation=TRANSACTION_SERIALIZABLE", "jpa=true");
+            callersThatHaveLoadedTheEntityLoseNoUpdate(server.url());
         }
     }
 
     @Test
     @Tag("mysql")
-    void onMySql() {
+    void onMySql() throws Exception {
         try (MySqlServer server = MySqlServer.start()) {
-            compare(server.url(), "auto-commit=true");
-            compare(server.url(), "auto-commit=false", "isolation=TRANSACTION_READ_COMMITTED");
-            compare(server.url(), "auto-commit=false", "jpa=true");
+            compare(server.url(), RIGHT_OR_REFUSED, "auto-commit=true");
+            compare(server.url(), ALWAYS_RIGHT, "auto-commit=false", "isolation=TRANSACTION_READ_COMMITTED");
+            compare(server.url(), RIGHT_OR_REFUSED, "auto-commit=false", "jpa=true");
+            onlyATransactionWithAStatementIsRefused(server.url(), "isolation=TRANSACTION_REPEATABLE_READ");
+            onlyATransactionWithAStatementIsRefused(server.url(), "isolation=TRANSACTION_REPEATABLE_READ", "jpa=true");
+            callersThatHaveLoadedTheEntityLoseNoUpdate(server.url());
         }
     }
 
-    private static void compare(String url, String... settings) {
-        JdbcTemplate previousHolder = new JdbcTemplate(new DriverManagerDataSource(url));
-        previousHolder.execute("DROP TABLE IF EXISTS supply");
-        previousHolder.execute("CREATE TABLE supply (id bigint PRIMARY KEY, amount bigint)");
-        previousHolder.execute("INSERT INTO supply VALUES (1, 0)");
-        String[] properties = Stream.concat(
-                        Stream.of(settings),
-                        Stream.of("url=" + url, "polylock.url=memory:StaleDataIT"))
-                .toArray(String[]::new);
-        try (ConfigurableApplicationContext context = Application.start(Setup.class, properties)) {
+    private static JdbcTemplate newTable(String url) {
+        JdbcTemplate database = new JdbcTemplate(new DriverManagerDataSource(url));
+        database.execute("DROP TABLE IF EXISTS supply");
+        database.execute("CREATE TABLE supply (id bigint PRIMARY KEY, amount bigint)");
+        database.execute("INSERT INTO supply VALUES (1, 0)");
+        return database;
+    }
+
+    private static ConfigurableApplicationContext start(String url, String... settings) {
+        return Application.start(
+                Setup.class,
+                Stream.concat(
+                                Stream.of(settings),
+                                Stream.of("url=" + url, "polylock.url=memory:StaleDataIT", "polylock.wait-for=30s"))
+                        .toArray(String[]::new));
+    }
+
+    /** The lock is taken during the refusals, so a call that waited first would time out. */
+    private static void onlyATransactionWithAStatementIsRefused(String url, String... settings)
+            throws InterruptedException {
+        JdbcTemplate previousHolder = newTable(url);
+        try (ConfigurableApplicationContext context = start(url, settings)) {
+            Reader reader = context.getBean(Reader.class);
+            JdbcTemplate sql = new JdbcTemplate(context.getBean(DataSource.class));
+            LongSupplier read = () -> Objects.requireNonNull(sql.queryForObject(QUERY, Long.class));
+            TransactionTemplate caller = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+
+            caller.executeWithoutResult(_ -> {
+                previousHolder.update("UPDATE supply SET amount = 1");
+                assertThat(reader.requiredLocked(() -> {
+                            previousHolder.update("UPDATE supply SET amount = 2");
+                            return read.getAsLong();
+                        }))
+                        .as("the check has taken no snapshot")
+                        .isEqualTo(2);
+                previousHolder.update("UPDATE supply SET amount = 3");
+                assertThat(reader.requiredLocked(read))
+                        .as("the check has kept the isolation level")
+                        .isEqualTo(2);
+            });
+
+            try (Lease _ = context.getBean(LockManager.class).lock("supply").acquire(Duration.ZERO)) {
+                for (String first : List.of(QUERY, "UPDATE supply SET amount = amount + 10")) {
+                    caller.executeWithoutResult(_ -> {
+                        sql.execute(first);
+                        assertThatIllegalStateException()
+                                .isThrownBy(() -> reader.requiredLocked(read))
+                                .withMessageContainingAll(
+                                        "Reader.requiredLocked",
+                                        "put all @Locked annotations on the method that begins the transaction",
+                                        "READ_COMMITTED",
+                                        "fenced = false");
+                        sql.update("UPDATE supply SET amount = amount + 100");
+                    });
+                }
+            }
+            assertThat(read.getAsLong())
+                    .as("the transactions of the callers have committed")
+                    .isEqualTo(213);
+        }
+    }
+
+    private static void callersThatHaveLoadedTheEntityLoseNoUpdate(String url) throws Exception {
+        JdbcTemplate observer = newTable(url);
+        try (ConfigurableApplicationContext context = start(url, "isolation=TRANSACTION_READ_COMMITTED", "jpa=true");
+                ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS)) {
+            Reader reader = context.getBean(Reader.class);
+            EntityManager entities =
+                    SharedEntityManagerCreator.createSharedEntityManager(context.getBean(EntityManagerFactory.class));
+            Phaser allHaveRead = new Phaser(CONNECTIONS);
+            Callable<Long> caller = () -> reader.required(() -> {
+                Supply supply = entities.find(Supply.class, 1);
+                allHaveRead.arriveAndAwaitAdvance();
+                return reader.requiredLocked(() -> ++supply.amount);
+            });
+            try {
+                for (Future<Long> call :
+                        threads.invokeAll(Collections.nCopies(10 * CONNECTIONS, caller), 2, TimeUnit.MINUTES)) {
+                    call.get();
+                }
+            } finally {
+                allHaveRead.forceTermination();
+            }
+        }
+        assertThat(observer.queryForObject(QUERY, Long.class)).isEqualTo(10 * CONNECTIONS);
+    }
+
+    /** @param accepted the results of a locked method that would see the old row without its lock */
+    private static void compare(String url, Set<Seen> accepted, String... settings) {
+        JdbcTemplate previousHolder = newTable(url);
+        try (ConfigurableApplicationContext context = start(url, settings)) {
             Reader reader = context.getBean(Reader.class);
             List<Methods> methods = List.of(
                     new Methods("plain", reader::plain, reader::plainLocked),
@@ -204,10 +310,7 @@ class StaleDataIT {
                                     .as(
                                             "%s, %s, called %s, %s; without the lock %s",
                                             stack, method.name(), caller, List.of(settings), without)
-                                    .isIn(
-                                            without == Seen.CURRENT
-                                                    ? Set.of(Seen.CURRENT)
-                                                    : Set.of(Seen.CURRENT, Seen.REFUSED));
+                                    .isIn(without == Seen.CURRENT ? ALWAYS_RIGHT : accepted);
                         }
                     })));
         }

@@ -2,6 +2,7 @@
 package io.polylock.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
@@ -21,7 +22,7 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** How the starter reports stale data. {@link StaleDataIT} checks when it does. */
+/** Which calls the starter refuses for stale data. {@link StaleDataIT} checks that against real snapshots. */
 @ExtendWith(OutputCaptureExtension.class)
 class StaleDataTest {
 
@@ -47,6 +48,22 @@ class StaleDataTest {
             work.run();
         }
 
+        @Locked(value = "accounts", fenced = false)
+        public void unfenced(Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "partner", permits = "3")
+        public void limited(Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "partner", permits = "3")
+        @Locked("accounts")
+        public void limitedMove(Runnable work) {
+            work.run();
+        }
+
         @Locked("transfers")
         @Locked("accounts")
         @Transactional(isolation = Isolation.REPEATABLE_READ)
@@ -62,18 +79,52 @@ class StaleDataTest {
     }
 
     @Test
-    void warnsOnceWithTheRemedyAndNotAfterIt(CapturedOutput log) {
+    void refusesEachCallUntilARemedyIsApplied(CapturedOutput log) {
         AtomicInteger runs = new AtomicInteger();
         Runnable move = () -> accounts.move(runs::incrementAndGet);
+        for (int i = 0; i < 2; i++) {
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> inTransaction(Isolation.REPEATABLE_READ, move))
+                    .withMessageContaining("Accounts.move");
+        }
+        assertThat(runs).hasValue(0);
+
         inTransaction(Isolation.READ_COMMITTED, move);
         accounts.transfer(move);
+
+        assertThat(runs).hasValue(2);
         assertThat(log).doesNotContain("Accounts.");
-        inTransaction(Isolation.REPEATABLE_READ, move);
-        inTransaction(Isolation.REPEATABLE_READ, move);
-        assertThat(log.getAll())
-                .containsOnlyOnce("Accounts.move")
-                .contains("put all @Locked annotations on the method that begins");
-        assertThat(runs).hasValue(4);
+    }
+
+    @Test
+    void aLockThatGuardsNoDataIsNeitherRefusedNorWarnedOf(CapturedOutput log) {
+        AtomicInteger runs = new AtomicInteger();
+
+        inTransaction(Isolation.REPEATABLE_READ, () -> {
+            accounts.unfenced(runs::incrementAndGet);
+            accounts.limited(runs::incrementAndGet);
+        });
+
+        assertThat(runs).hasValue(2);
+        assertThat(log).doesNotContain("Accounts.");
+    }
+
+    @Test
+    void oneLockThatGuardsDataIsEnoughForARefusal() {
+        assertThatIllegalStateException()
+                .isThrownBy(() -> inTransaction(Isolation.REPEATABLE_READ, () -> accounts.limitedMove(() -> {})))
+                .withMessageContaining("Accounts.limitedMove");
+    }
+
+    @Test
+    void anEarlierCallThatGuardsNoDataDoesNotExemptALaterOne() {
+        inTransaction(Isolation.REPEATABLE_READ, () -> {
+            accounts.unfenced(() -> {});
+
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> accounts.move(() -> {}))
+                    .withMessageContaining("Accounts.move");
+        });
     }
 
     @Test

@@ -248,6 +248,10 @@ class BlockingCombinationsTest {
                         result.set(service.blocking(journal.key, () -> method(combination, journal, later)));
                     } catch (ArithmeticException | TransactionException e) {
                         // The method has failed, or Spring does not allow its propagation here.
+                    } catch (IllegalStateException e) {
+                        if (!journal.tryRecordRefusal(e)) {
+                            throw e;
+                        }
                     }
                 });
             } catch (TransactionException rolledBack) {

@@ -26,6 +26,7 @@ final class Journal {
     private final LockManager manager;
     private final List<Entry> entries = new CopyOnWriteArrayList<>();
     private final List<Boolean> fenceAtWrites = new CopyOnWriteArrayList<>();
+    private final List<String> refusals = new CopyOnWriteArrayList<>();
     private volatile Optional<Lease> lease = Optional.empty();
 
     Journal(LockManager manager) {
@@ -53,6 +54,16 @@ final class Journal {
 
     boolean hasUnfencedWrite() {
         return fenceAtWrites.contains(false);
+    }
+
+    /** Returns true if the failure is a refusal of the starter, and records it then. */
+    boolean tryRecordRefusal(Throwable failure) {
+        String message = String.valueOf(failure.getMessage());
+        return message.startsWith("@Locked refuses") && refusals.add(message);
+    }
+
+    List<String> refusals() {
+        return List.copyOf(refusals);
     }
 
     boolean isFree() {

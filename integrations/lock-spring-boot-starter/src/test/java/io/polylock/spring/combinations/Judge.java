@@ -12,22 +12,27 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** The one check of all combinations: nothing reaches a store after the release unless the starter has warned, and the lock gets free. */
+/** The one check of all combinations: nothing reaches a store after the release unless the starter has refused or warned, and the lock gets free. */
 final class Judge implements AutoCloseable {
 
     static final Duration PATIENCE = Duration.ofSeconds(30);
 
+    private static final Pattern AFTER_THE_METHOD =
+            Pattern.compile("work that runs later|has changed entities outside");
+
     /** What a combination accepts. */
     enum Demand {
-        /** The rule, and no warning of any kind. */
+        /** The rule, and no refusal or warning of any kind. */
         SILENCE,
-        /** The rule, and no warning of an early release. */
+        /** The rule, no refusal, and no warning of an early release. */
         RULE,
+        /** The rule, a refusal or a warning. */
         RULE_OR_WARNING
     }
 
@@ -38,6 +43,7 @@ final class Judge implements AutoCloseable {
     private int combinations;
     private int written;
     private int warned;
+    private int refused;
     private int fenced;
 
     Judge(Class<?> configuration, String... properties) {
@@ -83,13 +89,21 @@ final class Judge implements AutoCloseable {
                     .isPositive();
             LockSupport.parkNanos(50_000);
         }
+        List<String> refusals = journal.refusals();
         List<String> warnings = warningsWith("release its lock");
         List<Journal.Entry> entries = journal.entries();
         combinations++;
         written += entries.isEmpty() ? 0 : 1;
         warned += warnings.isEmpty() ? 0 : 1;
-        if (warnings.isEmpty() && entries.stream().anyMatch(entry -> entry.lock() == Journal.Lock.RELEASED)) {
-            faults.add(combination + " released early: " + entries);
+        refused += refusals.isEmpty() ? 0 : 1;
+        // A refusal after the method cannot stop the work that its result hides, or undo a change of an entity.
+        boolean isTooLate = refusals.stream().anyMatch(AFTER_THE_METHOD.asPredicate());
+        if (warnings.isEmpty()
+                && !isTooLate
+                && entries.stream().anyMatch(entry -> entry.lock() == Journal.Lock.RELEASED)) {
+            faults.add(combination + " released early: " + entries + refusals);
+        } else if (!refusals.isEmpty() && demand != Demand.RULE_OR_WARNING) {
+            faults.add(combination + " was refused without need: " + refusals);
         } else if (!warnings.isEmpty() && demand == Demand.RULE) {
             faults.add(combination + " only warned: " + warnings);
         } else if (demand == Demand.SILENCE && !log.messages().isEmpty()) {
@@ -118,7 +132,7 @@ final class Judge implements AutoCloseable {
 
     void requireNoFault() {
         String figures = combinations + " combinations, " + written + " with writes, " + warned + " with a warning, "
-                + fenced + " behind the fence, " + faults.size() + " wrong";
+                + refused + " refused, " + fenced + " behind the fence, " + faults.size() + " wrong";
         System.out.println(figures);
         faults.forEach(System.out::println);
         assertThat(faults.stream().limit(10)).as(figures).isEmpty();

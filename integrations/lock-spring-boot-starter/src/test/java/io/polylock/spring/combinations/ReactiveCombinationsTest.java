@@ -154,11 +154,11 @@ class ReactiveCombinationsTest {
             List<?> results = within(
                             combination.caller(),
                             0,
-                            call.onErrorComplete(this::isExpected)
+                            call.onErrorComplete(failure -> isExpected(failure, journal))
                                     .concatMap(value -> isWrittenAtOnce
                                             ? Result.bodyOf(value).then()
                                             : Mono.just(value)))
-                    .onErrorComplete(this::isExpected)
+                    .onErrorComplete(failure -> isExpected(failure, journal))
                     .takeUntilOther(
                             combination.writes() == Writes.ABANDONED_TRANSACTION
                                     ? Mono.never()
@@ -174,9 +174,10 @@ class ReactiveCombinationsTest {
     }
 
     /** The method has failed, Spring does not allow its propagation here, or the starter has refused it. */
-    private boolean isExpected(Throwable failure) {
+    private static boolean isExpected(Throwable failure, Journal journal) {
         return failure instanceof ArithmeticException
                 || failure instanceof TransactionException
+                || journal.tryRecordRefusal(failure)
                 || String.valueOf(failure.getMessage()).startsWith("@Locked would release");
     }
 
