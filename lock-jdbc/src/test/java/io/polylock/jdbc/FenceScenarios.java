@@ -362,6 +362,21 @@ final class FenceScenarios {
                 .hasSuppressedException(ofDriver);
         assertThat(db.counter()).isZero();
 
+        AtomicInteger rollbacks = new AtomicInteger();
+        Connection abortedByCluster = FenceFixture.before(
+                "rollback",
+                () -> {
+                    if (rollbacks.incrementAndGet() == 1) {
+                        throw ofDriver;
+                    }
+                },
+                db.connect(TRANSACTION_READ_COMMITTED));
+        assertThatThrownBy(() -> db.fence.run(abortedByCluster, PATIENCE, List.of(), _ -> {
+                    throw ofWork;
+                }))
+                .isSameAs(ofWork);
+        assertThat(abortedByCluster.getAutoCommit()).isTrue();
+
         Fence brokenAfterCommit = Fence.on(() -> FenceFixture.before(
                 "setAutoCommit",
                 () -> {
