@@ -14,7 +14,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -67,15 +69,38 @@ final class ClaimConnections {
         }
     }
 
-    /** Borrows from the copy, or from the pool itself if there is none. */
+    /** Borrows from the copy. Without one, it takes the idle connection of a scope such as {@code SUPPORTS}, or one of the pool itself. */
     void besideTransaction(Work work) throws SQLException {
         Optional<DataSource> spare = spare();
-        if (spare.isEmpty()) {
+        if (spare.isPresent()) {
+            try (Connection connection = spare.get().getConnection()) {
+                work.run(connection);
+            }
+        } else if (ofThread().isPresent() && !areInTransaction()) {
+            work.run(ofThread().orElseThrow());
+        } else {
             borrow(work);
-            return;
         }
-        try (Connection connection = spare.get().getConnection()) {
-            work.run(connection);
+    }
+
+    /** Returns the connection that Spring has bound to this thread. Empty also if the dialect of JPA does not show it. */
+    Optional<Connection> ofThread() {
+        return TransactionSynchronizationManager.getResource(dataSource) instanceof ConnectionHolder holder
+                        && holder.getConnectionHandle() != null
+                ? Optional.of(holder.getConnection())
+                : Optional.empty();
+    }
+
+    /** Returns true if the thread has a connection without auto-commit, even if its transaction has finished. */
+    boolean areInTransaction() {
+        return ofThread().filter(ClaimConnections::lacksAutoCommit).isPresent();
+    }
+
+    static boolean lacksAutoCommit(Connection connection) {
+        try {
+            return !connection.getAutoCommit();
+        } catch (SQLException e) {
+            return false; // Nothing can write on this connection.
         }
     }
 

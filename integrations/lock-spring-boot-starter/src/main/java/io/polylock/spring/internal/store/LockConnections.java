@@ -81,7 +81,12 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
 
     /** Returns a small pool with the same settings, unless the application shares its pool or that cannot be copied. */
     public Optional<DataSource> copyOf(DataSource application) {
-        return !properties.sharePool() && canCopy(application) ? Optional.of(copy(application)) : Optional.empty();
+        if (properties.sharePool() || !canCopy(application)) {
+            return Optional.empty();
+        }
+        LockPool copy = copy(application);
+        copy.setReadOnly(LockPool.behind(application).isReadOnly());
+        return Optional.of(copy);
     }
 
     /** Returns the HikariCP pool that a wrapper or a router uses now, or throws {@link IllegalStateException}. */
@@ -89,7 +94,7 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
         return LockPool.behind(application);
     }
 
-    private DataSource copy(DataSource application) {
+    private LockPool copy(DataSource application) {
         LockPool pool = new LockPool(application, properties.poolSize());
         pools.add(pool);
         closings.add(pool::close);
