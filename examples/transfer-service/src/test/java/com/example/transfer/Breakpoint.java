@@ -5,6 +5,6 @@ package com.example.transfer;
 enum Breakpoint {
     /** The transaction has begun, and has not sent a statement yet. */
     BEGIN,
-    /** The balances are written, and the starter has checked the leases for the last time. Only the commit is left. */
+    /** The balances are written, and the starter has checked the leases and confirmed their tokens. Only the commit is left. */
     COMMIT
 }

@@ -35,10 +35,11 @@ record FenceProof(String name, Supplier<BankDatabase> databases) {
         Run run = run("polylock.fence=true");
         assertThat(run.lostUpdates()).isZero();
         assertThat(run.surplus()).isZero();
-        // Only the paused holder can know that it has lost its locks.
-        assertThat(run.faults())
-                .allSatisfy((fault, result) ->
-                        assertThat(result.lateStatus()).isIn(fault == Fault.PAUSE ? List.of(409, 500) : List.of(409)));
+        assertThat(run.faults()).allSatisfy((fault, result) -> {
+            assertThat(result.committingStatus()).isEqualTo(200);
+            assertThat(result.lateStatus()).isEqualTo(500);
+            assertThat(result.isLateStored()).isFalse();
+        });
     }
 
     private Run run(String fence) throws InterruptedException {

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
  * Lets a fault take the locks from two transfers of one process, and lets another process use the same payers meanwhile.
  *
  * <p>One transfer is about to commit. Its successor waits in the database: without the fence to write a balance that it has
- * already read, and with the fence for its claim. The other transfer is late: it sends its first statement only after its
+ * already read, and with the fence for its claim. The other transfer is late: it has made its claim, but reads only after its
  * successor has committed.
  */
 record Overlap(BankDatabase database, RedisLocks locks, Calls calls) {
@@ -22,8 +22,9 @@ record Overlap(BankDatabase database, RedisLocks locks, Calls calls) {
      * @param lostUpdates on the accounts of the four transfers
      * @param committingStatus the first HTTP status of the committing transfer
      * @param lateStatus the same for the late transfer
+     * @param isLateStored whether that first attempt was committed
      */
-    record Result(long lostUpdates, int committingStatus, int lateStatus) {}
+    record Result(long lostUpdates, int committingStatus, int lateStatus, boolean isLateStored) {}
 
     Result cause(Fault fault, ServiceProcess holder, ServiceProcess successor) {
         List<Long> accounts = database.openAccounts(6);
@@ -49,11 +50,7 @@ record Overlap(BankDatabase database, RedisLocks locks, Calls calls) {
                 .as("the successor of the committing transfer")
                 .isEqualTo(200);
         int lateStatus = late.finish();
-        if (lateStatus == 409) {
-            assertThat(database.storedTransfers().contains(ofLate.id()))
-                    .as("refused but stored after the %s", fault)
-                    .isFalse();
-        }
+        boolean isLateStored = database.storedTransfers().contains(ofLate.id());
         assertThat(database.storedTransfers().contains(ofCommitting.id()))
                 .as("committed after the %s", fault)
                 .isTrue();
@@ -61,7 +58,7 @@ record Overlap(BankDatabase database, RedisLocks locks, Calls calls) {
         // A holder that notices the loss at its release answers with an error, so the client sends the transfer again.
         confirm(successor, ofCommitting);
         confirm(successor, ofLate);
-        return new Result(database.lostUpdates(accounts), committingStatus, lateStatus);
+        return new Result(database.lostUpdates(accounts), committingStatus, lateStatus, isLateStored);
     }
 
     private void confirm(ServiceProcess process, Transfer transfer) {

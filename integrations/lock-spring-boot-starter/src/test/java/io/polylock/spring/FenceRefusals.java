@@ -1,29 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import static io.polylock.spring.RunningShop.PATIENCE;
 import static io.polylock.spring.RunningShop.assertRefused;
 import static io.polylock.spring.RunningShop.onOtherThread;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.springframework.transaction.TransactionDefinition.ISOLATION_READ_COMMITTED;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.polylock.LockBackendException;
-import io.polylock.LockTimeoutException;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.spring.internal.transaction.OpenTransaction;
-import jakarta.persistence.EntityManager;
-import jakarta.persistence.EntityManagerFactory;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
-import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.transaction.support.TransactionTemplate;
 
 /** What the fence refuses, and what it says that it does not cover. */
 record FenceRefusals(RunningShop shop) {
@@ -34,19 +24,19 @@ record FenceRefusals(RunningShop shop) {
         long before = shop.count();
 
         assertRefused(() -> shop.methods.required(RunningShop::noWork));
-        shop.methods.plain(() -> assertRefused(() -> shop.transaction("first", RunningShop::noWork)));
+        assertRefused(() -> shop.methods.plain(RunningShop::noWork));
         shop.transaction("first", () -> {
             assertRefused(() -> shop.methods.requiresNew(RunningShop::noWork));
             shop.increment();
         });
-        assertRefused(
-                () -> shop.transaction("second", () -> shop.methods.required(RunningShop::noWork)));
+        assertRefused(() -> shop.transaction("first", () -> shop.methods.required(RunningShop::noWork)));
+        assertRefused(() -> shop.transaction("second", () -> shop.methods.required(RunningShop::noWork)));
 
         assertThat(shop.count()).isEqualTo(before + 1);
         assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
         assertThat(OpenTransaction.all()).isEmpty();
         Eventually.until(
-                Duration.ofSeconds(30),
+                PATIENCE,
                 () -> shop.context
                                 .getBean(HikariDataSource.class)
                                 .getHikariPoolMXBean()
@@ -55,33 +45,19 @@ record FenceRefusals(RunningShop shop) {
         shop.outside.update("DELETE FROM polylock_fence");
     }
 
-    void aLockInsideATransactionWithASnapshotWarnsBeforeAnyRefusal() {
-        TransactionTemplate readCommitted = shop.template("first");
-        readCommitted.setIsolationLevel(ISOLATION_READ_COMMITTED);
-        readCommitted.executeWithoutResult(status -> shop.methods.required(shop::increment));
-        shop.methods.plain(() -> shop.repeatableRead(() -> shop.methods.required(shop::increment)));
-        assertThat(shop.log.messages()).isEmpty();
+    /** No claim can renew a snapshot, so the fence lifts no refusal. */
+    void aSnapshotIsRefusedBeforeTheMethod() {
+        long before = shop.count();
 
-        shop.repeatableRead(() -> {
-            shop.read();
-            shop.methods.required(() -> assertThat(shop.log.messages())
-                    .singleElement()
-                    .asString()
-                    .contains("Methods.required", "before the transaction begins", "READ_COMMITTED", "fenced = false"));
-        });
-    }
+        assertThatIllegalStateException()
+                .isThrownBy(() -> shop.repeatableRead(() -> {
+                    shop.read();
+                    onOtherThread(() -> shop.methods.required(shop::increment));
+                    shop.methods.required(RunningShop::noWork);
+                }))
+                .withMessageContainingAll("Methods.required", "snapshot", "READ_COMMITTED", "fenced = false");
 
-    /** Spring names a transaction after the method that begins it. */
-    void aRepositoryThatWritesInItsOwnTransactionCausesAWarning() {
-        TransactionTemplate save = shop.template("first");
-        save.setName("org.springframework.data.jpa.repository.support.SimpleJpaRepository.save");
-        shop.log.clear();
-
-        shop.methods.required(() -> save.executeWithoutResult(status -> shop.increment()));
-        assertThat(shop.log.messages()).isEmpty();
-        shop.methods.plain(() -> save.executeWithoutResult(status -> shop.increment()));
-
-        assertThat(shop.log.messages()).singleElement().asString().contains("is not covered", "repository");
+        assertThat(shop.count()).isEqualTo(before + 1);
     }
 
     void theWarningOfLockedCallsNamesItsCallerAndItsFirstLock() {
@@ -98,40 +74,9 @@ record FenceRefusals(RunningShop shop) {
                 .doesNotContain("fenced = false", "@");
     }
 
-    void aBusyRowEndsTheWait() throws SQLException {
-        try (Connection paused =
-                        Objects.requireNonNull(shop.outside.getDataSource()).getConnection();
-                var statement = paused.createStatement()) {
-            paused.setAutoCommit(false);
-            statement.execute("UPDATE polylock_fence SET token = token + 1");
-            assertThatExceptionOfType(LockTimeoutException.class)
-                    .isThrownBy(() -> shop.methods.withoutWait(RunningShop::noWork))
-                    .withMessageContaining("polylock_fence")
-                    .satisfies(timeout -> assertThat(timeout.getSuppressed()).isEmpty());
-            paused.rollback();
-        }
-    }
-
-    void sharedLeasesAndReadOnlyTransactionsClaimNothing() {
-        shop.outside.update("DELETE FROM polylock_fence");
-        shop.methods.readOnly(shop::read);
-        shop.methods.reader(shop::increment);
-        shop.methods.permit(shop::increment);
-        assertThat(shop.outside.queryForList("SELECT * FROM polylock_fence")).isEmpty();
-    }
-
     void whatIsNotCoveredIsSaid() {
+        shop.log.clear();
         shop.methods.plain(shop::increment);
-        shop.methods.plain(() -> {
-            TransactionTemplate readOnly = shop.template("first");
-            readOnly.setReadOnly(true);
-            readOnly.executeWithoutResult(status -> shop.read());
-            shop.transaction("first", shop::increment);
-        });
-        TransactionTemplate readingCaller = shop.template("first");
-        readingCaller.setReadOnly(true);
-        readingCaller.setIsolationLevel(ISOLATION_READ_COMMITTED);
-        readingCaller.executeWithoutResult(status -> shop.methods.required(() -> shop.requiresNew(shop::increment)));
         shop.transaction(
                 "second",
                 () -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
@@ -141,18 +86,12 @@ record FenceRefusals(RunningShop shop) {
                     }
                 }));
         assertThat(shop.methods.reactive().block()).isEqualTo("result");
+
         assertThat(shop.log.messages())
-                .filteredOn(message -> message.contains("is not covered"))
+                .allMatch(message -> message.contains("is not covered"))
                 .satisfiesExactly(
                         outside -> assertThat(outside).contains("without a JDBC or JPA transaction", "@Transactional"),
-                        apart -> assertThat(apart).contains("reads in one transaction and writes in another"),
-                        joined -> assertThat(joined).contains("Methods.required", "reads in one transaction"),
                         listener -> assertThat(listener).contains("has finished", "REQUIRES_NEW"),
                         reactive -> assertThat(reactive).contains("R2DBC"));
-
-        shop.outside.execute("DROP TABLE polylock_fence");
-        assertThatExceptionOfType(LockBackendException.class)
-                .isThrownBy(() -> shop.methods.required(RunningShop::noWork))
-                .withMessageContaining("polylock.create-table=true");
     }
 }

@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import static io.polylock.spring.RunningShop.PATIENCE;
 import static io.polylock.spring.RunningShop.onOtherThread;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.servers.testing.Eventually;
-import java.time.Duration;
 import java.util.List;
 
 /** Which code claims, where, and when. */
 record FenceScope(RunningShop shop) {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     void anUnfencedLockRefusesNoCaller() {
         long before = shop.count();
@@ -29,13 +27,12 @@ record FenceScope(RunningShop shop) {
         assertThat(shop.count()).isEqualTo(before + 2);
     }
 
-    void workWithoutAnAnnotationClaims() {
-        String name = shop.context.getBean(LockedCalls.class).call(List.of("a"), PATIENCE, () -> {
-            shop.transaction("first", shop::assertRowIsLocked);
-            return CurrentLease.get().lockName();
-        });
-
-        assertThat(name).isEqualTo("a");
+    void sharedAndUnfencedLocksClaimNothing() {
+        shop.outside.update("DELETE FROM polylock_fence");
+        shop.methods.reader(shop::increment);
+        shop.methods.permit(shop::increment);
+        shop.methods.unfenced(() -> shop.transaction("first", shop::increment));
+        assertThat(shop.claimedTokens()).isEmpty();
     }
 
     void aLockThatIsAlsoAcquiredByHandCausesAWarning() {
@@ -56,15 +53,17 @@ record FenceScope(RunningShop shop) {
         assertThat(shop.log.messages().get(1)).contains("'stock:2'", "Methods.onStock");
     }
 
-    void aReadOnlyTargetOfARoutingDataSourceClaimsNothing() {
+    void aReadOnlyConnectionClaimsNothing() {
         shop.methods.required(shop::increment);
-        shop.methods.required(shop::assertRowIsLocked);
+        List<Long> before = shop.claimedTokens();
+        shop.context.getBean(HikariDataSource.class).getHikariPoolMXBean().softEvictConnections();
 
-        assertThatCode(() -> RunningShop.onOtherThread(() -> {
-                    Thread.currentThread().setName("on the replica");
-                    shop.methods.required(shop::read);
-                }))
-                .doesNotThrowAnyException();
+        onOtherThread(() -> {
+            Thread.currentThread().setName("on the replica");
+            shop.methods.required(shop::read);
+        });
+
+        assertThat(shop.claimedTokens()).hasSize(1).isEqualTo(before);
     }
 
     /** The name of the table is a reserved word. */
@@ -81,16 +80,13 @@ record FenceScope(RunningShop shop) {
     }
 
     void aLazyDataSourceClaimsAtTheFirstStatement() {
-        shop.methods.required(() -> {});
-        assertThat(shop.outside.queryForList("SELECT token FROM polylock_fence"))
-                .isEmpty();
+        shop.outside.update("DELETE FROM polylock_fence");
 
-        shop.methods.required(shop::increment);
         shop.methods.required(() -> {
+            assertThat(shop.claimedTokens()).isEmpty();
             shop.read();
-            shop.assertRowIsLocked();
+            assertThat(shop.claimedTokens())
+                    .containsExactly(CurrentLease.get().fencingToken().orElseThrow());
         });
-        shop.repeatableRead(() -> shop.methods.required(shop::read));
-        assertThat(shop.log.messages()).singleElement().asString().contains("keeps a snapshot");
     }
 }

@@ -15,6 +15,7 @@ import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 
 /** {@code polylock.fence} where it cannot work. */
@@ -24,14 +25,13 @@ class FenceTest {
     void anotherProductRunsWithAWarning() {
         try (RunningShop shop = new RunningShop("jdbc:h2:mem:FenceTest;DB_CLOSE_DELAY=-1")) {
             shop.methods.required(shop::increment);
-            shop.repeatableRead(() -> shop.methods.required(shop::increment));
+            shop.readCommitted("first", () -> shop.methods.required(shop::increment));
 
             assertThat(shop.count()).isEqualTo(2);
             assertThat(shop.log.messages())
-                    .satisfiesExactly(
-                            fence -> assertThat(fence)
-                                    .contains("Methods.required", "is not PostgreSQL, MySQL or MariaDB"),
-                            snapshot -> assertThat(snapshot).contains("keeps the snapshot", "polylock.fence=true"));
+                    .singleElement()
+                    .asString()
+                    .contains("Methods.required", "is not PostgreSQL, MySQL or MariaDB");
         }
     }
 
@@ -49,6 +49,19 @@ class FenceTest {
                 .withPropertyValues(
                         "polylock.url=memory:FenceTest", "polylock.fence=true", "polylock.create-table=true")
                 .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
+    void aSingleConnectionEndsTheStart() {
+        new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))
+                .withBean(
+                        JdbcTransactionManager.class,
+                        () -> new JdbcTransactionManager(
+                                new SingleConnectionDataSource("jdbc:h2:mem:", /* suppressClose= */ true)))
+                .withPropertyValues("polylock.url=memory:FenceTest", "polylock.fence=true")
+                .run(context -> assertThat(context.getStartupFailure())
+                        .hasMessageContainingAll("SingleConnectionDataSource", "use a pool"));
     }
 
     @Test

@@ -2,6 +2,7 @@
 package io.polylock.spring;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.polylock.LockMode;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManagerFactory;
@@ -10,6 +11,7 @@ import jakarta.persistence.Table;
 import jakarta.persistence.Version;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Map;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -31,11 +33,16 @@ import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import reactor.core.publisher.Mono;
 
-/** An application with two pools and two transaction managers on the database of the property {@code url}. */
+/**
+ * An application with two transaction managers and their pools on the database of the property {@code url}. The properties {@code source}
+ * and {@code tenants} select what lies between the first manager and its pool.
+ */
 @ImportAutoConfiguration(PolylockAutoConfiguration.class)
 @EnableTransactionManagement(proxyTargetClass = true)
 @Import(FencedShop.Methods.class)
 class FencedShop {
+
+    static final int POOL_SIZE = 4;
 
     @Entity(name = "tally")
     static class Tally {
@@ -82,6 +89,12 @@ class FencedShop {
         }
 
         @Locked("a")
+        @Transactional(propagation = Propagation.NOT_SUPPORTED)
+        public void notSupported(Runnable work) {
+            work.run();
+        }
+
+        @Locked("a")
         @Transactional(readOnly = true)
         public void readOnly(Runnable work) {
             work.run();
@@ -123,6 +136,7 @@ class FencedShop {
         HikariDataSource pool = new HikariDataSource();
         pool.setJdbcUrl(settings.getRequiredProperty("url"));
         pool.setMinimumIdle(0);
+        pool.setMaximumPoolSize(POOL_SIZE);
         pool.setAutoCommit(settings.getProperty("auto-commit", Boolean.class, true));
         return pool;
     }
@@ -135,8 +149,30 @@ class FencedShop {
     }
 
     @Bean
-    LocalContainerEntityManagerFactoryBean entities(DataSource pool) {
+    HikariDataSource north(Environment settings) {
+        return Tenant.pool(pool(settings));
+    }
+
+    @Bean
+    SimpleMeterRegistry meters() {
+        return new SimpleMeterRegistry();
+    }
+
+    @Bean
+    FenceReports.Events events() {
+        return new FenceReports.Events();
+    }
+
+    @Bean
+    LocalContainerEntityManagerFactoryBean entities(
+            Environment settings, DataSource pool, @Qualifier("north") DataSource north) {
         var factory = new LocalContainerEntityManagerFactoryBean();
+        factory.setJpaPropertyMap(
+                switch (settings.getProperty("tenants", "none")) {
+                    case "mapper" -> Tenant.bySchemaMapper();
+                    case "provider" -> Tenant.byProvider(pool, north);
+                    default -> Map.of();
+                });
         factory.setDataSource(pool);
         factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
         factory.setManagedTypes(PersistenceManagedTypes.of(Tally.class.getName(), VersionedTally.class.getName()));
@@ -145,23 +181,34 @@ class FencedShop {
 
     @Bean
     @Primary
-    PlatformTransactionManager first(Environment settings, DataSource pool, EntityManagerFactory entities) {
-        if (settings.containsProperty("routing")) {
-            return new JdbcTransactionManager(new DriverManagerDataSource(settings.getRequiredProperty("url")) {
-                @Override
-                public Connection getConnection() throws SQLException {
-                    Connection connection = super.getConnection();
-                    connection.setReadOnly(Thread.currentThread().getName().equals("on the replica"));
-                    return connection;
-                }
-            });
+    PlatformTransactionManager first(
+            Environment settings,
+            DataSource pool,
+            @Qualifier("north") DataSource north,
+            EntityManagerFactory entities) {
+        if (settings.containsProperty("jpa") || settings.containsProperty("tenants")) {
+            return new JpaTransactionManager(entities);
         }
-        if (settings.containsProperty("lazy")) {
-            return new JdbcTransactionManager(new LazyConnectionDataSourceProxy(new DelegatingDataSource(pool)));
-        }
-        return settings.containsProperty("jpa")
-                ? new JpaTransactionManager(entities)
-                : new JdbcTransactionManager(pool);
+        return new JdbcTransactionManager(
+                switch (settings.getProperty("source", "pool")) {
+                    case "wrapper" -> new DelegatingDataSource(pool);
+                    case "other-pool" -> otherPool(pool);
+                    case "router" -> Tenant.router(north);
+                    case "lazy-router" -> new LazyConnectionDataSourceProxy(Tenant.router(north));
+                    default -> pool;
+                });
+    }
+
+    /** Shows nothing of HikariCP, and lends read-only connections to one thread. */
+    private static DataSource otherPool(DataSource pool) {
+        return new DriverManagerDataSource() {
+            @Override
+            public Connection getConnection() throws SQLException {
+                Connection connection = pool.getConnection();
+                connection.setReadOnly(Thread.currentThread().getName().equals("on the replica"));
+                return connection;
+            }
+        };
     }
 
     @Bean

@@ -3,26 +3,20 @@ package io.polylock.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.Lease;
 import io.polylock.LockBackendException;
-import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
-import io.polylock.jdbc.Fence;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.SQLException;
+import io.polylock.jdbc.ClaimRefusedException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.BeanUtils;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.http.HttpStatus;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.mock.http.server.reactive.MockServerHttpRequest;
 import org.springframework.mock.http.server.reactive.MockServerHttpResponse;
 import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
@@ -50,13 +44,11 @@ class HttpStatusTest {
         }
 
         @GetMapping("/refused")
-        void refused() throws InterruptedException, SQLException {
-            try (LockManager locks = LockManager.open("memory:HttpStatusTest");
-                    Connection connection = DriverManager.getConnection("jdbc:h2:mem:")) {
-                Lease ended = locks.lock("secret").acquire(Duration.ofSeconds(30));
-                ended.release();
-                Fence.of(new DriverManagerDataSource()).claim(connection, Duration.ZERO, List.of(ended));
-            }
+        void refused() throws NoSuchMethodException {
+            throw BeanUtils.instantiateClass(
+                    ClaimRefusedException.class.getDeclaredConstructor(String.class, String.class),
+                    "secret",
+                    "has ended");
         }
 
         @GetMapping("/failed")

@@ -40,7 +40,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Plain methods, which must work without a warning, also in the strict mode. */
+/** Plain methods, which must work without a warning. */
 class OrdinaryMethodsTest {
 
     private static final AtomicLong IDS = new AtomicLong();
@@ -48,7 +48,7 @@ class OrdinaryMethodsTest {
 
     @AutoClose
     private static final ConfigurableApplicationContext CONTEXT =
-            Application.start(Setup.class, "polylock.url=memory:OrdinaryMethodsTest", "polylock.stale-data=fail");
+            Application.start(Setup.class, "polylock.url=memory:OrdinaryMethodsTest");
 
     private final Shop shop = CONTEXT.getBean(Shop.class);
     private final EntityManager entities =

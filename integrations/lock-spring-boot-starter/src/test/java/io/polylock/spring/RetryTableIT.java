@@ -9,7 +9,6 @@ import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
 import io.polylock.jdbc.ClaimRefusedException;
-import io.polylock.servers.MySqlServer;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisServer;
 import java.io.IOException;
@@ -27,6 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Causes each failure of the guide's table of retries, and looks for the row that says what has happened. */
 class RetryTableIT {
@@ -34,7 +35,6 @@ class RetryTableIT {
     private static final String UNFENCED = "without the fence";
     private static final String ONE_TRANSACTION = "fenced, one transaction";
     private static final String IN_STEPS = "fenced, in steps";
-    private static final String IN_CALLER = "fenced, in the caller's transaction";
 
     private final AtomicBoolean hasRun = new AtomicBoolean();
 
@@ -55,7 +55,12 @@ class RetryTableIT {
                         UNFENCED,
                         () -> call.accept(() -> {
                             work.run();
-                            redis.ask("FLUSHALL");
+                            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                                @Override
+                                public void afterCommit() {
+                                    redis.ask("FLUSHALL");
+                                }
+                            });
                         }));
                 locks(shop)
                         .lock("a")
@@ -85,6 +90,11 @@ class RetryTableIT {
             for (Obstacle obstacle : Obstacle.ALL) {
                 other.execute(obstacle.begin());
                 expectRow(shop, obstacle.failure(), ONE_TRANSACTION, () -> shop.methods.withoutWait(work));
+                expectRow(
+                        shop,
+                        obstacle.failure(),
+                        ONE_TRANSACTION,
+                        () -> shop.transaction("first", () -> shop.methods.withoutWait(work)));
                 other.execute(obstacle.end());
                 expectRow(
                         shop,
@@ -93,7 +103,7 @@ class RetryTableIT {
                         () -> byLockedCalls(shop, () -> {
                             shop.transaction("first", work);
                             other.execute(obstacle.begin());
-                            shop.transaction("first", work);
+                            shop.transaction("second", work);
                         }));
                 other.execute(obstacle.end());
             }
@@ -107,28 +117,9 @@ class RetryTableIT {
             expectRow(
                     shop,
                     LeaseLostException.class,
-                    IN_CALLER,
+                    ONE_TRANSACTION,
                     () -> shop.transaction("first", () -> byLockedCalls(shop, losing)));
             expectRow(shop, CancellationException.class, "any", () -> interrupted(() -> shop.methods.required(work)));
-        }
-    }
-
-    @Test
-    @Tag("mysql")
-    void aLateRefusalSaysThatTheMethodHasRun() throws IOException {
-        try (MySqlServer database = MySqlServer.start();
-                RunningShop shop = new RunningShop(database.url())) {
-            Throwable refusal = expectRow(
-                    shop,
-                    ClaimRefusedException.class,
-                    IN_CALLER,
-                    () -> shop.transaction("first", () -> {
-                        shop.read();
-                        RunningShop.onOtherThread(() -> shop.methods.required(() -> {}));
-                        shop.methods.required(counting(shop));
-                    }));
-
-            assertThat(refusal).hasMessageContaining("has run");
         }
     }
 
@@ -146,8 +137,7 @@ class RetryTableIT {
                         "UPDATE polylock_fence SET token = 1"));
     }
 
-    private Throwable expectRow(RunningShop shop, Class<?> type, String kind, ThrowingCallable call)
-            throws IOException {
+    private void expectRow(RunningShop shop, Class<?> type, String kind, ThrowingCallable call) throws IOException {
         long before = shop.count();
         hasRun.set(false);
         Throwable failure = catchThrowable(call);
@@ -161,7 +151,6 @@ class RetryTableIT {
                 .singleElement()
                 .asString()
                 .endsWith(seen);
-        return failure;
     }
 
     private Runnable counting(RunningShop shop) {

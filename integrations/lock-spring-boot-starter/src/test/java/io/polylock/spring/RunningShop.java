@@ -3,38 +3,56 @@ package io.polylock.spring;
 
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.fail;
+import static org.springframework.transaction.TransactionDefinition.ISOLATION_READ_COMMITTED;
 import static org.springframework.transaction.TransactionDefinition.ISOLATION_REPEATABLE_READ;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.jdbc.ClaimRefusedException;
+import io.polylock.jdbc.Fence;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A {@link FencedShop} with the fence, on a database with a counter of zero. */
 final class RunningShop implements AutoCloseable {
 
+    static final Duration PATIENCE = Duration.ofSeconds(60);
+
     final ConfigurableApplicationContext context;
     final FencedShop.Methods methods;
     final Warnings log;
     final String url;
+    final DriverManagerDataSource database;
     final JdbcTemplate outside;
     final JdbcTemplate sql;
 
+    /** With a router or with tenants, only the {@link Tenant} has the counter, and this thread works for it. */
     RunningShop(String url, String... settings) {
         this.url = url;
-        outside = new JdbcTemplate(new DriverManagerDataSource(url));
-        outside.execute("DROP TABLE IF EXISTS polylock_fence");
-        outside.execute("DROP TABLE IF EXISTS tally");
+        database = new DriverManagerDataSource(url);
+        outside = new JdbcTemplate(database);
+        dropTables();
+        boolean hasTenant = Stream.of(settings).anyMatch(each -> each.matches("tenants=.*|source=.*router"));
+        if (hasTenant) {
+            selectTenant();
+            dropTables();
+            Fence.of(database).createTable();
+        }
         outside.execute("CREATE TABLE tally (id bigint PRIMARY KEY, n bigint)");
         outside.execute("INSERT INTO tally VALUES (1, 0)");
         context = Application.start(
@@ -54,11 +72,37 @@ final class RunningShop implements AutoCloseable {
                         ? Objects.requireNonNull(manager.getDataSource())
                         : context.getBean(HikariDataSource.class));
         log = new Warnings();
+        if (hasTenant) {
+            Tenant.CURRENT.set(Tenant.NORTH);
+        }
     }
 
-    void assertRowIsLocked() {
-        assertThatExceptionOfType(DataAccessException.class)
-                .isThrownBy(() -> outside.queryForList("SELECT token FROM polylock_fence FOR UPDATE NOWAIT"));
+    private void dropTables() {
+        outside.execute("DROP TABLE IF EXISTS polylock_fence");
+        outside.execute("DROP TABLE IF EXISTS tally");
+    }
+
+    private void selectTenant() {
+        if (isPostgres()) {
+            database.setSchema(Tenant.NORTH);
+        } else {
+            database.setCatalog(Tenant.NORTH);
+        }
+    }
+
+    List<Long> claimedTokens() {
+        return outside.query("SELECT token FROM polylock_fence", (row, _) -> row.getLong(1));
+    }
+
+    /** Runs a request with open-in-view. */
+    void inView(Consumer<EntityManager> request) {
+        EntityManagerFactory entities = context.getBean(EntityManagerFactory.class);
+        try (EntityManager ofRequest = entities.createEntityManager()) {
+            TransactionSynchronizationManager.bindResource(entities, new EntityManagerHolder(ofRequest));
+            request.accept(ofRequest);
+        } finally {
+            TransactionSynchronizationManager.unbindResource(entities);
+        }
     }
 
     long read() {
@@ -66,7 +110,11 @@ final class RunningShop implements AutoCloseable {
     }
 
     void increment() {
-        sql.update("UPDATE tally SET n = ?", read() + 1);
+        write(read() + 1);
+    }
+
+    void write(long count) {
+        sql.update("UPDATE tally SET n = ?", count);
     }
 
     long count() {
@@ -79,6 +127,20 @@ final class RunningShop implements AutoCloseable {
 
     void transaction(String manager, Runnable work) {
         template(manager).executeWithoutResult(status -> work.run());
+    }
+
+    /** A caller with this isolation level may lock after its first statement. */
+    void readCommitted(String manager, Runnable work) {
+        TransactionTemplate current = template(manager);
+        current.setIsolationLevel(ISOLATION_READ_COMMITTED);
+        current.executeWithoutResult(status -> work.run());
+    }
+
+    void readOnly(Runnable work) {
+        TransactionTemplate reading = template("first");
+        reading.setReadOnly(true);
+        reading.setIsolationLevel(ISOLATION_READ_COMMITTED);
+        reading.executeWithoutResult(status -> work.run());
     }
 
     void requiresNew(Runnable work) {
@@ -103,6 +165,7 @@ final class RunningShop implements AutoCloseable {
 
     @Override
     public void close() {
+        Tenant.CURRENT.remove();
         log.close();
         context.close();
     }

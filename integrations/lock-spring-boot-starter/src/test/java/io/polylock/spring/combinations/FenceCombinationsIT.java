@@ -8,8 +8,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
- * The blocking combinations on PostgreSQL with the fence. No call may be refused or wait for its own thread, and a write in a transaction
- * needs a locked row of the fence in its database, unless the starter has warned.
+ * The blocking combinations on PostgreSQL with the fence. The fence may refuse no call, and let none wait for its own thread. The commit of a
+ * write needs a confirmation in its transaction, unless the starter has warned.
  */
 @Tag("gate")
 class FenceCombinationsIT {

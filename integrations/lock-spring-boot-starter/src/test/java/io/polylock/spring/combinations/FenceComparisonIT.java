@@ -12,8 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,15 +58,7 @@ class FenceComparisonIT {
                 && fenced.audits() == control.audits()
                 && fenced.exceptions().equals(control.exceptions())
                 && fenced.connections() <= control.connections()
-                && fenced.warnings().size() <= control.warnings().size()
-                && besideSnapshots(fenced).equals(besideSnapshots(control));
-    }
-
-    /** The fence replaces the warning of a snapshot by its check. */
-    private static Set<String> besideSnapshots(Observed observed) {
-        return observed.warnings().stream()
-                .filter(warning -> !warning.contains("the snapshot"))
-                .collect(Collectors.toSet());
+                && fenced.warnings().equals(control.warnings());
     }
 
     private static Map<Scenario, Observed> run(String url, String access, String fence) {

@@ -43,7 +43,7 @@ final class Journal {
         entries.add(new Entry(step, held ? Lock.HELD : Lock.RELEASED));
     }
 
-    /** @param lockedFences the transactions that hold a row of the fence in the database of the write */
+    /** @param lockedFences the locks on the table of the fence that a writing transaction has at its commit */
     void recordFence(long lockedFences) {
         fenceAtWrites.add(lockedFences > 0);
     }

@@ -39,8 +39,15 @@ final class RecordingJdbc implements AutoCloseable {
         AtomicBoolean uncommitted = new AtomicBoolean();
         AtomicBoolean finished = new AtomicBoolean();
         return advised(Connection.class, connection, call -> {
-            Object result = call.proceed();
             String name = call.getMethod().getName();
+            // The fence does not cover a callback on the connection of a finished transaction.
+            if (name.equals("commit")
+                    && uncommitted.get()
+                    && !finished.get()
+                    && pool.getJdbcUrl().startsWith("jdbc:postgresql")) {
+                journals.current().recordFence(lockedFences(connection));
+            }
+            Object result = call.proceed();
             boolean isToSavepoint = name.equals("rollback") && call.getArguments().length > 0;
             if (name.equals("commit") || (name.equals("rollback") && !isToSavepoint)) {
                 finished.set(true);
@@ -56,12 +63,6 @@ final class RecordingJdbc implements AutoCloseable {
                 if (execution.getMethod().getName().equals("executeUpdate")) {
                     journals.current().record("write");
                     uncommitted.set(!connection.getAutoCommit());
-                    // The fence does not cover a callback on the connection of a finished transaction.
-                    if (uncommitted.get()
-                            && !finished.get()
-                            && pool.getJdbcUrl().startsWith("jdbc:postgresql")) {
-                        journals.current().recordFence(lockedFences(connection));
-                    }
                 }
                 return count;
             });
@@ -70,7 +71,7 @@ final class RecordingJdbc implements AutoCloseable {
 
     private static long lockedFences(Connection connection) throws SQLException {
         try (PreparedStatement query = connection.prepareStatement(
-                        "SELECT count(*) FROM pg_locks WHERE relation = 'polylock_fence'::regclass AND mode = 'RowExclusiveLock'");
+                        "SELECT count(*) FROM pg_locks WHERE relation = 'polylock_fence'::regclass AND pid = pg_backend_pid()");
                 ResultSet count = query.executeQuery()) {
             count.next();
             return count.getLong(1);
