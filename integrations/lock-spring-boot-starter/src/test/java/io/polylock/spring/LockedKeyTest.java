@@ -87,6 +87,7 @@ class LockedKeyTest {
 
     static class Typed {
         @Locked(key = "${key}")
+        @SuppressWarnings("NonApiType") // The start sees only the declared type.
         public void call(
                 String tenant,
                 List<Integer> skus,

@@ -123,7 +123,8 @@ final class KeyCalls implements MethodResolver, ConstructorResolver {
         // SpEL writes a collection as text for a parameter that is a string.
         Class<?>[] parameters = method.getParameterTypes();
         for (int i = 0; i < Math.min(parameters.length, arguments.size()); i++) {
-            if (parameters[i] == String.class && arguments.get(i) instanceof Object argument) {
+            Object argument = arguments.get(i);
+            if (parameters[i] == String.class && argument != null) {
                 KeyText.requireSingle(argument);
             }
         }
