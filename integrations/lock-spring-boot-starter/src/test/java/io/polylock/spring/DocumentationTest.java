@@ -79,7 +79,7 @@ class DocumentationTest {
         assertThat(attributes).hasSize(11).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
 
         List<String> properties = properties();
-        assertThat(properties).hasSize(20).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
+        assertThat(properties).hasSize(19).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
     }
 
     private static String snippet(String name) throws IOException {
