@@ -7,6 +7,7 @@ import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.LockListener;
 import io.polylock.LockManager;
+import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.servers.testing.Eventually;
 import java.sql.Connection;
@@ -77,11 +78,16 @@ public final class ForgetfulCounter {
             for (int call = 0; call < CALLS; call++) {
                 Lease lease = locks.lock("a").withTtl(FenceFixture.TTL).acquire(FenceFixture.PATIENCE);
                 try {
-                    db.fence.run(connection, FenceFixture.PATIENCE, List.of(lease), transaction -> {
+                    Fence.Action<SQLException> work = transaction -> {
                         // Behind a pooler, a setting of the session would reach other clients.
                         PlainSql.execute(transaction, "SET TRANSACTION ISOLATION LEVEL " + isolation);
                         addOne(transaction, random);
-                    });
+                    };
+                    if (call % 2 == 0) {
+                        db.fence.run(connection, FenceFixture.PATIENCE, List.of(lease), work);
+                    } else {
+                        runAsInnerTransaction(connection, lease, work);
+                    }
                     confirmed.incrementAndGet();
                 } catch (LeaseLostException | ClaimRefusedException _) {
                     refused.incrementAndGet();
@@ -94,6 +100,21 @@ public final class ForgetfulCounter {
                     lease.release();
                 }
             }
+        }
+    }
+
+    private void runAsInnerTransaction(Connection connection, Lease lease, Fence.Action<SQLException> work)
+            throws SQLException {
+        db.fence.claim(connection, FenceFixture.PATIENCE, List.of(lease));
+        connection.setAutoCommit(false);
+        try {
+            work.run(connection);
+            db.fence.confirmInner(connection, List.of(lease));
+            connection.commit();
+        } finally {
+            BestEffort.quietly(connection::rollback); // Galera may answer the first one with a conflict.
+            connection.rollback();
+            connection.setAutoCommit(true);
         }
     }
 
