@@ -414,7 +414,7 @@ class JpaComparisonTest {
     @ParameterizedTest
     @MethodSource("requests")
     void withoutAnotherWriterTheLockChangesNothingInTheTransactionOfTheCaller(Request request) {
-        setNotesOfTransactions(Boolean.TRUE);
+        setHistory(Jvm.AFTER_A_COMPARISON);
 
         assertThat(inTransaction(em -> service.locked(request.apply(em))))
                 .isEqualTo(inTransaction(em -> service.unlocked(request.apply(em))));
@@ -432,7 +432,7 @@ class JpaComparisonTest {
             otherProcess.update(write);
             return service.locked(work);
         });
-        setNotesOfTransactions(Boolean.FALSE);
+        setHistory(Jvm.NEW);
 
         if (write.equals(NEW_VERSION)) {
             assertThatExceptionOfType(OptimisticLockingFailureException.class)
@@ -443,12 +443,17 @@ class JpaComparisonTest {
         }
     }
 
+    private enum Jvm {
+        NEW,
+        AFTER_A_COMPARISON
+    }
+
     /** The starter keeps for the whole JVM whether a call has compared the entities of a transaction. */
-    private static void setNotesOfTransactions(Object state) {
+    private static void setHistory(Jvm jvm) {
         ReflectionTestUtils.setField(
                 ClassUtils.resolveClassName("io.polylock.spring.internal.hibernate.EntityHistory", null),
                 "notesTransactions",
-                state);
+                jvm == Jvm.AFTER_A_COMPARISON);
     }
 
     @Test
