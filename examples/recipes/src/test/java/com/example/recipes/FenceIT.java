@@ -95,8 +95,8 @@ class FenceIT {
         Fence fence = Fence.of(dataSource); // once for each database
         fence.createTable();
 
-        fence.run(
-                locks, List.of("accounts/1", "accounts/2"), Duration.ofSeconds(5), connection -> transfer(connection));
+        List<String> accounts = List.of("accounts/1", "accounts/2");
+        fence.run(locks, accounts, Duration.ofSeconds(5), connection -> transfer(connection));
         // end
     }
 
