@@ -20,6 +20,11 @@ public final class OwnerToken {
     private static final byte[] SECRET = new byte[2 * BYTES];
     private static final AtomicLong LAST_NUMBER = new AtomicLong();
 
+    // The values have classes of the JDK, so that a thread keeps no undeployed application in memory.
+    private static final ThreadLocal<MessageDigest> DIGEST = ThreadLocal.withInitial(OwnerToken::sha256);
+    private static final ThreadLocal<ByteBuffer> INPUT =
+            ThreadLocal.withInitial(() -> ByteBuffer.allocate(SECRET.length + 3 * Long.BYTES));
+
     static {
         new SecureRandom().nextBytes(SECRET);
     }
@@ -39,15 +44,19 @@ public final class OwnerToken {
      * of that source takes a lock, for which virtual threads may stand in line.
      */
     public static OwnerToken random() {
+        ByteBuffer input = INPUT.get();
         // The clocks tell the copies of a JVM apart that were restored from one snapshot.
-        ByteBuffer input = ByteBuffer.allocate(SECRET.length + 3 * Long.BYTES)
+        input.clear()
                 .put(SECRET)
                 .putLong(LAST_NUMBER.incrementAndGet())
                 .putLong(LockClock.system().nanoTime())
                 .putLong(LockClock.system().epochMicros());
+        return new OwnerToken(HexFormat.of().formatHex(DIGEST.get().digest(input.array()), 0, BYTES), LockMode.WRITE);
+    }
+
+    private static MessageDigest sha256() {
         try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(input.array());
-            return new OwnerToken(HexFormat.of().formatHex(hash, 0, BYTES), LockMode.WRITE);
+            return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("this JVM lacks SHA-256, which every Java platform must have", e);
         }

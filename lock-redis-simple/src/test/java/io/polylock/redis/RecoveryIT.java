@@ -174,7 +174,7 @@ class RecoveryIT {
         while (replies.size() < CONNECTIONS) {
             proxy.faults().holdNextReply();
             CompletableFuture<Ownership> reply = CompletableFuture.supplyAsync(
-                    () -> backend.renew(fresh("job").withAnswerWithin(Duration.ofSeconds(4))),
+                    () -> backend.release(fresh("job").withAnswerWithin(Duration.ofSeconds(4))),
                     task -> new Thread(task).start());
             replies.add(reply);
             until(LIMIT, () -> reply.isDone() || scripts(proxy) >= replies.size());

@@ -289,6 +289,7 @@ class ArchitectureTest {
                         "DriverValue",
                         "DruidPool",
                         "ForkedShell",
+                        "KeyPart", // reads whichever fields the key of an application has, and relies on none
                         "LateWork",
                         "LoadedCollection",
                         "MongoEventLoops",

@@ -80,6 +80,9 @@ public final class Calls {
 
     /** Passes a failure on as it is, because a stage would wrap it in an exception with a further stack trace. */
     private static CompletableFuture<List<LeaseHandle>> asList(CompletableFuture<LeaseHandle> wait) {
+        if (wait.state() == CompletableFuture.State.SUCCESS) {
+            return CompletableFuture.completedFuture(List.of(wait.resultNow()));
+        }
         CompletableFuture<List<LeaseHandle>> leases = new CompletableFuture<>();
         CompletableFuture<Boolean> _ = wait.handle((lease, failure) -> switch (failure) {
             case null -> leases.complete(List.of(lease));

@@ -36,7 +36,14 @@ public final class Futures {
     /** Does the same, and completes the given future. */
     public static <T> void startInto(CompletableFuture<T> result, Supplier<? extends CompletionStage<T>> start) {
         try {
-            CompletionStage<T> _ = start.get().whenComplete((value, failure) -> {
+            CompletionStage<T> stage = start.get();
+            if (stage.getClass() == CompletableFuture.class
+                    && stage.toCompletableFuture().state() == CompletableFuture.State.SUCCESS) {
+                result.complete(
+                        stage.toCompletableFuture().resultNow()); // saves a blocking call the allocation of a stage
+                return;
+            }
+            CompletionStage<T> _ = stage.whenComplete((value, failure) -> {
                 if (failure == null) {
                     result.complete(value);
                 } else {
