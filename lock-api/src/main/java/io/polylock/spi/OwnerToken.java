@@ -51,7 +51,9 @@ public final class OwnerToken {
                 .putLong(LAST_NUMBER.incrementAndGet())
                 .putLong(LockClock.system().nanoTime())
                 .putLong(LockClock.system().epochMicros());
-        return new OwnerToken(HexFormat.of().formatHex(DIGEST.get().digest(input.array()), 0, BYTES), LockMode.WRITE);
+        MessageDigest digest = DIGEST.get();
+        digest.update(input.flip());
+        return new OwnerToken(HexFormat.of().formatHex(digest.digest(), 0, BYTES), LockMode.WRITE);
     }
 
     private static MessageDigest sha256() {

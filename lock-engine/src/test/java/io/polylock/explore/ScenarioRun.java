@@ -229,8 +229,12 @@ final class ScenarioRun {
                 schedule.fail(outstanding + " undos never end");
             }
         });
-        // each manager may keep one timer, which it has set before the last lease ended
-        if (schedule.pendingEvents() > managers.size() && leases.stream().noneMatch(CheckedLease::isHeld)) {
+        // A manager does not cancel the timer of a batch of renewals.
+        int batches = managers.stream()
+                .mapToInt(manager -> EngineInternals.renewalBatches(manager.engine()))
+                .sum();
+        if (schedule.pendingEvents() > Math.max(managers.size(), batches)
+                && leases.stream().noneMatch(CheckedLease::isHeld)) {
             schedule.fail("timers are left although no lease is held");
         }
         holder().ifPresent(this::checkRemainingLock);

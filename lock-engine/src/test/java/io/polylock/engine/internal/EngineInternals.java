@@ -36,7 +36,11 @@ public final class EngineInternals {
 
     /** Returns the number of batches of renewals. Each keeps its timer until it is due. */
     public static int renewalBatches(LockManager manager) {
-        return ((RenewalScheduler) read(RENEWALS, read(ENGINE, manager))).size();
+        return renewalBatches((Engine) read(ENGINE, manager));
+    }
+
+    public static int renewalBatches(Engine engine) {
+        return ((RenewalScheduler) read(RENEWALS, engine)).size();
     }
 
     public static OwnerToken ownerOf(LeaseHandle lease) {
