@@ -6,4 +6,5 @@ module io.polylock.redissupport {
     requires static org.jspecify;
 
     exports io.polylock.redissupport.internal;
+    exports io.polylock.redissupport.internal.master;
 }

@@ -6,8 +6,10 @@ import io.polylock.redis.internal.cluster.ClusterInspection;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
 import io.polylock.redis.internal.connection.JedisConnectionPool;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
+import io.polylock.redis.internal.execution.CheckedClientExecutor;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.execution.JedisScriptExecutor;
+import io.polylock.redis.internal.execution.LeaseKeeper;
 import io.polylock.redis.internal.execution.ReplicaAcknowledgement;
 import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.redis.internal.execution.SharedClientExecutor;
@@ -25,6 +27,7 @@ import io.polylock.redis.internal.signal.SignalSubscriber;
 import io.polylock.redis.internal.signal.SubscriberConnection;
 import io.polylock.redis.internal.signal.SubscriberTransport;
 import io.polylock.redissupport.internal.RedisRetention;
+import io.polylock.redissupport.internal.master.Masters;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Fencing;
@@ -60,6 +63,7 @@ import redis.clients.jedis.util.Pool;
 record RedisBackendBuilder(
         BackendThreads threads,
         ScriptExecutor executor,
+        LeaseKeeper keeper,
         DeploymentMode deployment,
         String prefix,
         Retention retention,
@@ -89,16 +93,26 @@ record RedisBackendBuilder(
         }
         BackendThreads threads = newThreads();
         ReplicaAcknowledgement replicas = new ReplicaAcknowledgement(options.replicas(), options.replicasWithin());
-        ScriptExecutor executor = pool.<ScriptExecutor>map(each -> new SharedClientExecutor(threads, each, replicas))
-                .orElseGet(() -> new JedisScriptExecutor(threads, client));
+        LeaseKeeper keeper = new LeaseKeeper(new Masters(threads));
+        ScriptExecutor executor = pool.<ScriptExecutor>map(
+                        each -> new SharedClientExecutor(threads, each, replicas, keeper))
+                .orElseGet(() -> executorOf(new JedisScriptExecutor(threads, client), keeper));
         return new RedisBackendBuilder(
                 threads,
                 executor,
+                keeper,
                 deploymentOf(client),
                 options.prefix(),
                 RedisRetention.DEFAULT,
                 name,
                 Optional.empty());
+    }
+
+    /** A client of a cluster does not show to which master it sends a script, so the backend cannot expect one. */
+    private static ScriptExecutor executorOf(JedisScriptExecutor through, LeaseKeeper keeper) {
+        return deploymentOf(through.client()) == DeploymentMode.CLUSTER
+                ? through
+                : new CheckedClientExecutor(through, keeper);
     }
 
     /** The same backend with release signals, which a second client receives. */
@@ -110,11 +124,12 @@ record RedisBackendBuilder(
                 .<SubscriberTransport>map(pool -> new PooledSubscriberTransport(new JedisConnectionPool(threads, pool)))
                 .orElseGet(() -> new JedisSubscriberTransport(subscriberClient));
         Function<SignalContext, SignalSubscriber> factory = context -> new SubscriberConnection(transport, context);
-        return new RedisBackendBuilder(threads, executor, deployment, prefix, retention, name, Optional.of(factory));
+        return new RedisBackendBuilder(
+                threads, executor, keeper, deployment, prefix, retention, name, Optional.of(factory));
     }
 
     RedisBackendBuilder withRetention(Retention newRetention) {
-        return new RedisBackendBuilder(threads, executor, deployment, prefix, newRetention, name, subscribers);
+        return new RedisBackendBuilder(threads, executor, keeper, deployment, prefix, newRetention, name, subscribers);
     }
 
     Optional<RedisReleaseSignals> signals(ClosableScriptExecutor closable) {
@@ -171,7 +186,7 @@ record RedisBackendBuilder(
         return List.copyOf(features);
     }
 
-    private RedisKeys keys() {
+    RedisKeys keys() {
         return new RedisKeys(prefix, retention);
     }
 

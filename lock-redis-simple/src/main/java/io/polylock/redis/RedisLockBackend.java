@@ -23,7 +23,7 @@ import redis.clients.jedis.UnifiedJedis;
 /**
  * Keeps locks in Redis: on one server, on the master that sentinels name, or on a cluster. A lock is a string key whose value is
  * the owner token. It is acquired like {@code SET NX PX} and released by compare-and-delete, so that lock clients of other
- * languages are excluded too. Each operation is one script in one round trip, and one more if replicas must acknowledge a grant.
+ * languages are excluded too. Each operation is one script in one round trip. A lock survives a failover, and its holder writes it back after a restart.
  * Thread-safe.
  *
  * <p>Source: <a href="https://redis.io/docs/latest/develop/use/patterns/distributed-locks/">Distributed locks with Redis</a>,
@@ -40,6 +40,7 @@ public final class RedisLockBackend implements LockBackend {
     RedisLockBackend(RedisBackendBuilder builder) {
         this.builder = builder;
         this.executor = new ClosableScriptExecutor(builder.executor(), builder.name());
+        builder.keeper().connect(builder.keys(), executor);
         this.signals = builder.signals(executor);
         this.operations = builder.operations(signals);
         this.features = builder.features(this, operations, executor, signals);
@@ -97,6 +98,27 @@ public final class RedisLockBackend implements LockBackend {
      */
     public RedisLockBackend withRetention(Duration retention) {
         return new RedisLockBackend(builder.withRetention(new Retention(retention)));
+    }
+
+    /**
+     * Returns the same backend with another pause after a restart. The holders write their leases back in this time, and the backend grants
+     * no lock meanwhile. Call this before the first request.
+     *
+     * @param time 0 to 10 minutes; 3 seconds by default
+     * @throws IllegalArgumentException if it is out of this range
+     */
+    public RedisLockBackend withRestoreWithin(Duration time) {
+        builder.keeper().masters().setRestoreWithin(time);
+        return this;
+    }
+
+    /**
+     * Returns the same backend, which grants locks also while its server is full and evicts held ones. A lock may then have two holders.
+     * Call this before the first request.
+     */
+    public RedisLockBackend withEvictableLocks() {
+        builder.keeper().masters().acceptEviction();
+        return this;
     }
 
     @Override

@@ -28,6 +28,8 @@ import redis.clients.jedis.RedisCredentials;
  *   <li>{@code clientName}: the name of the connections in CLIENT LIST (none)
  *   <li>{@code connectTimeout}: the maximum time for opening a connection, in ms (the timeout of the request)
  *   <li>{@code replicas}, {@code replicasWithin}: see {@link RedisOptions}; the time in ms
+ *   <li>{@code restoreWithin}: see {@link RedisLockBackend#withRestoreWithin}; in ms (3000)
+ *   <li>{@code evictable}: see {@link RedisLockBackend#withEvictableLocks} (false)
  *   <li>{@code retention}: see {@link RedisLockBackend#withRetention}; in ms (one minute)
  *   <li>{@code trustStore}, {@code trustStorePassword}, {@code keyStore}, {@code keyStorePassword}: PKCS12 or JKS files for TLS
  *   <li>{@code sentinelUser}, {@code sentinelPassword}: the login at the sentinels; the login before the hosts is for the master

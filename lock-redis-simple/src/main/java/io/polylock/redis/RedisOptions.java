@@ -11,8 +11,8 @@ import java.util.Objects;
  *
  * @param prefix the text before the name of a lock in its key: at most 255 code points, well-formed, without control characters;
  *     may be empty; {@code lock:} by default. Only clients with the same prefix exclude each other
- * @param replicas the number of replicas that must acknowledge a grant or a renewal before it counts, 0 to 100; 0 by default. A
- *     failover then loses fewer leases, but still may lose some
+ * @param replicas the number of replicas that must acknowledge a grant or a renewal before it counts, 0 to 100, or
+ *     {@link #ALL_IN_SYNC}, which is the default. With a number, nothing is granted while fewer replicas answer
  * @param replicasWithin the maximum time to wait for these replicas, within the timeout of the request, 1 ms to 1 minute; 1 s by
  *     default
  */
@@ -21,8 +21,11 @@ public record RedisOptions(String prefix, int replicas, Duration replicasWithin)
     static final int MOST_REPLICAS = 100;
     static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
-    /** The prefix {@code lock:}, and no replicas. */
-    public static final RedisOptions DEFAULTS = new RedisOptions("lock:", 0, Duration.ofSeconds(1));
+    /** In place of a number of replicas: all that keep up with the master. */
+    public static final int ALL_IN_SYNC = -1;
+
+    /** The prefix {@code lock:}, and all replicas that keep up. */
+    public static final RedisOptions DEFAULTS = new RedisOptions("lock:", ALL_IN_SYNC, Duration.ofSeconds(1));
 
     /**
      * Checks the options.
@@ -31,7 +34,7 @@ public record RedisOptions(String prefix, int replicas, Duration replicasWithin)
      */
     public RedisOptions {
         requirePrefix(prefix);
-        if (replicas < 0 || replicas > MOST_REPLICAS) {
+        if (replicas < ALL_IN_SYNC || replicas > MOST_REPLICAS) {
             throw new IllegalArgumentException("replicas must be 0 to " + MOST_REPLICAS + " but was " + replicas);
         }
         if (replicasWithin.compareTo(Duration.ofMillis(1)) < 0 || replicasWithin.compareTo(LONGEST_WAIT) > 0) {
@@ -52,7 +55,7 @@ public record RedisOptions(String prefix, int replicas, Duration replicasWithin)
     /**
      * Returns the same options with another number of replicas.
      *
-     * @param newReplicas 0 to 100
+     * @param newReplicas 0 to 100, or {@link #ALL_IN_SYNC}
      */
     public RedisOptions withReplicas(int newReplicas) {
         return new RedisOptions(prefix, newReplicas, replicasWithin);

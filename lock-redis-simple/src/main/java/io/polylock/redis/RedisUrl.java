@@ -57,6 +57,7 @@ final class RedisUrl {
         this.given = new UrlOptions(url);
         this.deployment = DeploymentMode.of(url.scheme());
         Set<String> known = new HashSet<>(OPTIONS);
+        known.addAll(UrlOptions.DATA_LOSS);
         if (deployment == DeploymentMode.SENTINEL) {
             known.addAll(SENTINEL_OPTIONS);
         }
@@ -81,6 +82,10 @@ final class RedisUrl {
         return Stream.of("redis", "rediss", "valkey", "valkeys")
                 .flatMap(name -> Stream.of(DeploymentMode.values()).map(deployment -> name + deployment.suffix()))
                 .collect(Collectors.toUnmodifiableSet());
+    }
+
+    UrlOptions given() {
+        return given;
     }
 
     DeploymentMode deployment() {

@@ -6,6 +6,7 @@ import io.polylock.redis.internal.cluster.ClusterTopology;
 import io.polylock.redis.internal.connection.DirectConnectionPool;
 import io.polylock.redis.internal.signal.SignalContext;
 import io.polylock.redis.internal.signal.SignalSubscriber;
+import io.polylock.redissupport.internal.master.Arbiter;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.LockClock;
@@ -33,7 +34,9 @@ final class BackendParts implements AutoCloseable {
     /** The topology of a cluster, which reaches each node at the address that the function returns for it. */
     ClusterTopology topology(UnaryOperator<Host> route) {
         return new ClusterTopology(
-                threads, connections.url().hosts(), node -> connections.executor(connections.pool(route.apply(node))));
+                threads,
+                connections.url().hosts(),
+                (node, _) -> connections.executor(connections.pool(route.apply(node)), Arbiter.NONE));
     }
 
     /** A subscriber of a cluster that ends unused channels after the given time. */

@@ -6,14 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.redis.internal.connection.DirectConnectionPool;
 import io.polylock.redis.internal.execution.ServerCheck;
+import io.polylock.redissupport.internal.master.Masters;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
 import org.junit.jupiter.api.Test;
 
 class ServerCheckTest {
 
     @Test
     void isPendingUntilOneCheckHasEnded() {
-        ServerCheck check = new ServerCheck();
+        ServerCheck check = new ServerCheck(new Masters(new BackendThreads("test", LockClock.system())));
         assertThat(check.isPending()).isTrue();
         assertThat(check.isPending()).isTrue();
 

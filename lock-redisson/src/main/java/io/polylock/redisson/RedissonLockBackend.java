@@ -4,15 +4,15 @@ package io.polylock.redisson;
 import io.polylock.internal.ModuleVersions;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.client.ScriptCall;
-import io.polylock.redisson.internal.client.SentinelQuery;
+import io.polylock.redisson.internal.client.TopologyQueries;
 import io.polylock.redisson.internal.config.OwnedRedissonClient;
 import io.polylock.redisson.internal.config.RedissonVersion;
-import io.polylock.redisson.internal.execution.EvictionCheck;
-import io.polylock.redisson.internal.execution.ReplicaAcknowledgement;
+import io.polylock.redisson.internal.execution.CheckedRequests;
+import io.polylock.redisson.internal.execution.MasterAddresses;
+import io.polylock.redisson.internal.execution.RedissonArbiters;
 import io.polylock.redisson.internal.execution.ScriptExecutor;
 import io.polylock.redisson.internal.execution.ScriptQueues;
 import io.polylock.redisson.internal.execution.ScriptQueues.Kind;
-import io.polylock.redisson.internal.execution.SentinelCheck;
 import io.polylock.redisson.internal.script.ReadScripts;
 import io.polylock.redisson.internal.script.ReplyParser;
 import io.polylock.redisson.internal.script.ScriptCalls;
@@ -21,6 +21,8 @@ import io.polylock.redissupport.internal.LockReplies;
 import io.polylock.redissupport.internal.RedisRetention;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.SharedRenewals;
+import io.polylock.redissupport.internal.UrlOptions;
+import io.polylock.redissupport.internal.master.Masters;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
@@ -51,7 +53,7 @@ import org.redisson.api.RedissonClient;
 /**
  * Locks in Redis through a Redisson client, in every topology that Redisson supports. A lock has the record of an {@link RLock}
  * of the same name, so both kinds of lock exclude each other, and the release of one wakes the clients that wait for the other.
- * Each operation is one script in one request, and one more request if a replica has to acknowledge a grant. Concurrent requests
+ * Each operation is one script in one request. A lock survives a failover, and its holder writes it back after a restart. Concurrent requests
  * share round trips. Thread-safe.
  *
  * <p>Other Redisson objects with the name of a lock:
@@ -75,9 +77,9 @@ public final class RedissonLockBackend implements LockBackend {
     private final RedissonInternals internals;
     private final BackendThreads threads = new BackendThreads("polylock-redisson", LockClock.system());
     private final ScriptExecutor executor;
-    private final ReplicaAcknowledgement acknowledgement;
+    private final CheckedRequests checked;
     private final ScriptQueues queues;
-    private final EvictionCheck evictionCheck;
+    private final Masters masters;
     private final ScriptCalls calls;
     private final ReplyParser parser;
     private final RedissonReleaseSignals signals;
@@ -93,11 +95,17 @@ public final class RedissonLockBackend implements LockBackend {
 
         this.closeClient = closeClient;
         this.executor = new ScriptExecutor(internals, threads, name);
-        this.acknowledgement =
-                new ReplicaAcknowledgement(internals, executor, new SentinelCheck(new SentinelQuery(client), name));
-        this.queues = new ScriptQueues(internals, executor, acknowledgement, threads);
-        this.evictionCheck = new EvictionCheck(internals, name);
+        this.masters = new Masters(threads);
         this.calls = new ScriptCalls(internals, retention);
+        RedissonArbiters arbiters = new RedissonArbiters(internals, new TopologyQueries(client), threads, name);
+        this.checked = new CheckedRequests(
+                internals, executor, calls, new MasterAddresses(internals, executor, masters, arbiters));
+        masters.leases()
+                .connect(
+                        (lock, step, deadline) -> checked.run(
+                                ScriptCalls.nothing(internals.key(lock)).as(step), deadline),
+                        retention);
+        this.queues = new ScriptQueues(internals, executor, checked, threads);
         this.parser = new ReplyParser(name);
         this.signals = new RedissonReleaseSignals(internals, calls, executor, threads);
         features.add((Fencing & Handover) this::handOver);
@@ -113,7 +121,7 @@ public final class RedissonLockBackend implements LockBackend {
                 internals::isCluster,
                 (leases, deadline) -> queues.runNow(leases, calls::renew, deadline),
                 parser::ownership,
-                (locks, deadline) -> acknowledgement.run(calls.probe(locks), deadline)));
+                (locks, deadline) -> checked.run(calls.probe(locks), deadline)));
     }
 
     /**
@@ -136,9 +144,11 @@ public final class RedissonLockBackend implements LockBackend {
     }
 
     /** Creates a backend that shuts the client down when it is closed. */
-    static RedissonLockBackend owning(OwnedRedissonClient client, String name, Retention retention) {
+    static RedissonLockBackend owning(OwnedRedissonClient client, String name, UrlOptions options) {
         try {
-            RedissonLockBackend backend = new RedissonLockBackend(client.client(), name, retention, client::close);
+            RedissonLockBackend backend =
+                    new RedissonLockBackend(client.client(), name, RedisRetention.in(options.url()), client::close);
+            var _ = backend.masters.with(options);
             client.closeAfterMain(backend.threads);
             return backend;
         } catch (IllegalArgumentException e) {
@@ -156,21 +166,45 @@ public final class RedissonLockBackend implements LockBackend {
      * @throws IllegalArgumentException if it is out of this range
      */
     public RedissonLockBackend withRetention(Duration retention) {
-        return new RedissonLockBackend(client, executor.serverName(), new Retention(retention), this::close);
+        RedissonLockBackend backend =
+                new RedissonLockBackend(client, executor.serverName(), new Retention(retention), this::close);
+        backend.masters.takeOptionsOf(masters);
+        return backend;
+    }
+
+    /**
+     * Returns the same backend with another pause after a restart. The holders write their leases back in this time, and the backend grants
+     * no lock meanwhile. Call this before the first request.
+     *
+     * @param time 0 to 10 minutes; 3 seconds by default
+     * @throws IllegalArgumentException if it is out of this range
+     */
+    public RedissonLockBackend withRestoreWithin(Duration time) {
+        masters.setRestoreWithin(time);
+        return this;
+    }
+
+    /**
+     * Returns the same backend, which grants locks also while its server is full and evicts held ones. A lock may then have two holders.
+     * Call this before the first request.
+     */
+    public RedissonLockBackend withEvictableLocks() {
+        masters.acceptEviction();
+        return this;
     }
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
         ScriptCall call = calls.acquire(request);
-        return acquisition(request, call, queues.run(Kind.ACQUIRE, request, () -> call));
+        return acquisition(request, queues.run(Kind.ACQUIRE, request, () -> call));
     }
 
-    private Acquisition acquisition(LockRequest request, ScriptCall call, Object reply) {
-        calls.masterConfirmed();
+    private Acquisition acquisition(LockRequest request, Object reply) {
+
         if (LockReplies.isForeignHolder(reply)) {
             signals.foreignHolderSeen(request.name());
         }
-        evictionCheck.start(call.lockKey());
+
         Acquisition acquisition = parser.acquisition(reply, request.name());
         if (request.isRead() && acquisition instanceof Acquisition.Granted) {
             // the reply does not tell whether the grant has started the group
@@ -190,8 +224,7 @@ public final class RedissonLockBackend implements LockBackend {
 
     @Override
     public Ownership renew(LockRequest request) {
-        return parser.ownership(
-                acknowledgement.run(calls.renew(List.of(request)), Deadline.in(request.answerWithin())));
+        return parser.ownership(checked.run(calls.renew(List.of(request)), Deadline.in(request.answerWithin())));
     }
 
     @Override
@@ -245,8 +278,7 @@ public final class RedissonLockBackend implements LockBackend {
         @Override
         public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
             ScriptCall call = calls.acquire(request);
-            return queues.submit(Kind.ACQUIRE, request, () -> call)
-                    .thenApply(reply -> acquisition(request, call, reply));
+            return queues.submit(Kind.ACQUIRE, request, () -> call).thenApply(reply -> acquisition(request, reply));
         }
 
         @Override

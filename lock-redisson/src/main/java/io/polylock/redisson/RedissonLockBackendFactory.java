@@ -4,11 +4,10 @@ package io.polylock.redisson;
 import io.polylock.redisson.internal.config.OwnedRedissonClient;
 import io.polylock.redisson.internal.config.RedissonUrl;
 import io.polylock.redisson.internal.config.RedissonVersion;
-import io.polylock.redissupport.internal.RedisRetention;
+import io.polylock.redissupport.internal.UrlOptions;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
-import io.polylock.spi.support.Retention;
 import java.util.Set;
 
 /**
@@ -24,7 +23,8 @@ import java.util.Set;
  * <p>Options: {@code pool} is the maximum number of connections (16), {@code clientName} is their name in the server's list of
  * clients, and {@code connectTimeout} is the maximum time for making a connection in ms (2000). With TLS also
  * {@code trustStore} and {@code keyStore}, which are PKCS12 or JKS files, {@code trustStorePassword} and
- * {@code keyStorePassword}. Both forms have {@code retention} in ms; see {@link RedissonLockBackend#withRetention}. Thread-safe.
+ * {@code keyStorePassword}. Both forms have {@code retention} and {@code restoreWithin} in ms, and {@code evictable}; see the
+ * methods of {@link RedissonLockBackend} with these names. Thread-safe.
  */
 public final class RedissonLockBackendFactory implements LockBackendFactory {
 
@@ -40,8 +40,8 @@ public final class RedissonLockBackendFactory implements LockBackendFactory {
     public LockBackend open(BackendUrl url) {
         RedissonVersion.require(RedissonLockBackendFactory.class.getClassLoader());
         RedissonUrl parsed = RedissonUrl.parse(url);
-        Retention retention = RedisRetention.in(url);
+
         return RedissonLockBackend.owning(
-                new OwnedRedissonClient(parsed.config()), parsed.withoutPasswords(), retention);
+                new OwnedRedissonClient(parsed.config()), parsed.withoutPasswords(), new UrlOptions(url));
     }
 }

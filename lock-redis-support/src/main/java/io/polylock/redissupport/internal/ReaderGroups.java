@@ -67,6 +67,13 @@ public final class ReaderGroups {
             """.replace("$MOST", Integer.toString(ReadLeases.MAX_READERS))
             .replace("$RETRY", Long.toString(ReadLeases.RETRY_WHEN_FULL.toMillis()));
 
+    private static final String JOIN = """
+            own = math.max(own or 0, millis + ttl)
+            local companion_ttl = math.max(last, own, math.ceil(token / 1000)) - millis + retention
+            redis.call('set', companion_key, grant, 'px', string.format('%.0f', companion_ttl))
+            store_members(own)
+            """;
+
     /**
      * Makes the caller a member, and sets {@code token} and {@code starts}. A group whose companion key is lost gets a new token.
      * Needs {@link #REQUIRE_ADMISSION}, {@code retention}, and {@code
@@ -84,11 +91,7 @@ public final class ReaderGroups {
             if token >= 2 ^ 53 then
               return TOKENS_USED_UP
             end
-            own = math.max(own or 0, millis + ttl)
-            local companion_ttl = math.max(last, own, math.ceil(token / 1000)) - millis + retention
-            redis.call('set', companion_key, grant, 'px', string.format('%.0f', companion_ttl))
-            store_members(own)
-            """;
+            """ + JOIN;
 
     /**
      * Finds the entry of the caller without reading the others, because all members of a large group renew. Sets {@code own} as
@@ -126,6 +129,21 @@ public final class ReaderGroups {
               redis.call('set', companion_key, grant .. ', held back until ' .. string.format('%.0f', ends), 'keepttl')
             end
             """;
+
+    /**
+     * Makes the caller a member again, with its former token. Needs the block of {@code Restorer}, {@code retention}, {@code group},
+     * {@code entries} and the function {@code store}.
+     */
+    public static final String RESTORE = """
+            -- The reader joins its group if another member has written that back, and starts it otherwise.
+            if not (is_same_grant and group) then
+              group, entries = is_same_grant and last_owner or string.sub(owner, 1, 8), ''
+            end
+            if not is_same_grant then
+              grant = token_text .. ' ' .. group .. ' readers'
+            end
+
+            """ + MEMBERS + "\n" + JOIN;
 
     private static final Pattern END = Pattern.compile("=([0-9]{1,16})");
 

@@ -2,6 +2,7 @@
 package io.polylock.redissupport.internal;
 
 import io.polylock.spi.BackendUrl;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 
@@ -12,6 +13,9 @@ public record UrlOptions(BackendUrl url) {
     public static final Set<String> TLS = Set.of("trustStore", "trustStorePassword", "keyStore", "keyStorePassword");
 
     public static final String VERIFY_HOST = "verifyHost";
+
+    /** The options for a server that loses data. */
+    public static final Set<String> DATA_LOSS = Set.of("restoreWithin", "evictable");
 
     public Optional<String> text(String name) {
         return Optional.ofNullable(url.options().get(name));
@@ -35,11 +39,25 @@ public record UrlOptions(BackendUrl url) {
 
     /** Returns whether the certificate of a server must contain its host. */
     public boolean verifiesHost() {
-        String value = text(VERIFY_HOST).orElse("true");
-        if (!value.matches("true|false")) {
-            throw new IllegalArgumentException("option '" + VERIFY_HOST + "' must be true or false");
+        return flag(VERIFY_HOST).orElse(true);
+    }
+
+    /** Returns the time for which holders can write their leases back after a restart. */
+    public Optional<Duration> restoreWithin() {
+        return text("restoreWithin")
+                .map(text -> Duration.ofMillis(number("option 'restoreWithin', in ms,", text, 0, 600_000)));
+    }
+
+    /** Returns whether a server may grant locks although it evicts them. */
+    public boolean isEvictable() {
+        return flag("evictable").orElse(false);
+    }
+
+    private Optional<Boolean> flag(String name) {
+        if (text(name).filter(value -> !value.matches("true|false")).isPresent()) {
+            throw new IllegalArgumentException("option '" + name + "' must be true or false");
         }
-        return value.equals("true");
+        return text(name).map(Boolean::parseBoolean);
     }
 
     /** The path of a trust store or key store. */

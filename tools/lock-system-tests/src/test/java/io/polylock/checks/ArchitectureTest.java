@@ -315,7 +315,7 @@ class ArchitectureTest {
                         "io.polylock.redisson.internal.client.BrokenConnections",
                         "io.polylock.redisson.internal.client.RedissonInternals",
                         "io.polylock.redisson.internal.client.RememberedMaster",
-                        "io.polylock.redisson.internal.client.SentinelQuery",
+                        "io.polylock.redisson.internal.client.TopologyQueries",
                         "io.polylock.redisson.internal.config.HandshakeMonitor",
                         "io.polylock.redisson.internal.config.ServerAddresses",
                         "io.polylock.spring.internal.store.RedissonOfApplication");

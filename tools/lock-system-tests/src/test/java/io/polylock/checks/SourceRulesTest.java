@@ -34,15 +34,8 @@ class SourceRulesTest {
     private static final int MOST_FILES = 20;
 
     /** Both Redis modules have a class for each of these jobs. The modules must not depend on each other. */
-    private static final Set<String> SAME_JOB_IN_BOTH_REDIS_MODULES = Set.of(
-            "LockScripts",
-            "LuaBlocks",
-            "ReadScripts",
-            "ReplicaAcknowledgement",
-            "ReplyParser",
-            "Script",
-            "ScriptCalls",
-            "ScriptExecutor");
+    private static final Set<String> SAME_JOB_IN_BOTH_REDIS_MODULES =
+            Set.of("LockScripts", "LuaBlocks", "ReadScripts", "ReplyParser", "Script", "ScriptCalls", "ScriptExecutor");
 
     private static final Pattern CLASS_NAME = Pattern.compile("`([A-Z][a-z0-9]+(?:[A-Z][A-Za-z0-9]*)+)`");
 

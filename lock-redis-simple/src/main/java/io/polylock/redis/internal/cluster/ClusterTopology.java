@@ -6,9 +6,9 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.redis.internal.connection.MasterQueries;
-import io.polylock.redis.internal.connection.Polling;
 import io.polylock.redis.internal.execution.NodeExecutor;
 import io.polylock.redissupport.internal.RequestFailures;
+import io.polylock.redissupport.internal.RequestLocks;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
@@ -25,14 +25,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Protocol.Command;
 
 /**
  * The nodes of a cluster, each with its own connections, and the slots of each master. The slots are read from any node,
- * corrected by redirections, and read again after a master did not answer. {@link ReplicaWatch} finds promoted replicas. Thread-safe.
+ * corrected by redirections, and read again after a master did not answer.  Thread-safe.
  */
 public final class ClusterTopology implements AutoCloseable {
 
@@ -41,14 +41,14 @@ public final class ClusterTopology implements AutoCloseable {
 
     private final BackendThreads threads;
     private final List<Host> seeds;
-    private final Function<Host, NodeExecutor> executorFactory;
+    private final BiFunction<Host, ClusterTopology, NodeExecutor> executorFactory;
     private final Map<Host, NodeExecutor> executors = new ConcurrentHashMap<>();
 
-    /** The nodes that did not answer, or that have left the cluster, since the slots were read. */
+    /** The nodes that did not answer since the slots were read. */
     private final Set<Host> suspected = ConcurrentHashMap.newKeySet();
 
     private final ReentrantLock readLock = new ReentrantLock(true);
-    private final Polling watch;
+
     private final AtomicReference<SlotMap> slots = new AtomicReference<>(SlotMap.EMPTY);
 
     @GuardedBy("readLock")
@@ -63,11 +63,11 @@ public final class ClusterTopology implements AutoCloseable {
      * @param seeds some nodes of the cluster
      * @param executorFactory creates the connections to a node
      */
-    public ClusterTopology(BackendThreads threads, List<Host> seeds, Function<Host, NodeExecutor> executorFactory) {
+    public ClusterTopology(
+            BackendThreads threads, List<Host> seeds, BiFunction<Host, ClusterTopology, NodeExecutor> executorFactory) {
         this.threads = threads;
         this.seeds = List.copyOf(seeds);
         this.executorFactory = executorFactory;
-        this.watch = new Polling(threads, "replicas", ReplicaWatch.PAUSE, new ReplicaWatch(threads, this)::askAll);
     }
 
     /** Sets the listener for changes of the slots. It must return quickly. */
@@ -115,7 +115,7 @@ public final class ClusterTopology implements AutoCloseable {
     }
 
     NodeExecutor node(Host address) {
-        NodeExecutor executor = executors.computeIfAbsent(address, executorFactory);
+        NodeExecutor executor = executors.computeIfAbsent(address, node -> executorFactory.apply(node, this));
         if (closed) {
             executor.close();
         }
@@ -124,26 +124,6 @@ public final class ClusterTopology implements AutoCloseable {
 
     SlotMap knownSlots() {
         return Objects.requireNonNull(slots.get());
-    }
-
-    /**
-     * Reads the slots from a node in the background, and returns them. They replace the known ones only if a replica reports its own
-     * promotion, because any other node may be cut off and name a former master. A node that names the known masters adds replicas.
-     * Any other may be outdated and list a former master as a replica, which would then report a promotion.
-     */
-    SlotMap learnFrom(Host address, Deadline deadline) {
-        SlotMap read = read(address, deadline);
-        MasterQueries.lock(readLock, threads.remaining(deadline), serverName());
-        try {
-            if (knownSlots().isPromotedIn(read, address)) {
-                replace(read);
-            } else if (read.masters().keySet().equals(knownSlots().masters().keySet())) {
-                slots.updateAndGet(known -> known.withReplicasOf(read));
-            }
-            return read;
-        } finally {
-            readLock.unlock();
-        }
     }
 
     /** Records a redirection: a node said that another one has a slot. Never blocks. */
@@ -165,14 +145,14 @@ public final class ClusterTopology implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        watch.close();
+
         executors.values().forEach(NodeExecutor::close);
     }
 
     /** Reads the slots, unless another thread has just done so. Keeps the known ones if no node answers. */
     private void refresh(Optional<Host> known, Deadline deadline) {
         long start = threads.clock().nanoTime();
-        MasterQueries.lock(readLock, threads.remaining(deadline), serverName());
+        RequestLocks.lock(readLock, threads.remaining(deadline), serverName());
         try {
             boolean isRecent = knownSlots() != SlotMap.EMPTY && lastReadNanos - start + PAUSE_NANOS > 0;
             if (!isRecent) {
@@ -226,7 +206,7 @@ public final class ClusterTopology implements AutoCloseable {
     }
 
     /** Asks a node for the slots, and keeps the known ones. */
-    SlotMap read(Host node, Deadline deadline) {
+    private SlotMap read(Host node, Deadline deadline) {
         Object reply;
         try {
             reply = node(node).query(new CommandArguments(Command.CLUSTER).addObjects("SLOTS"), deadline);
@@ -247,7 +227,7 @@ public final class ClusterTopology implements AutoCloseable {
         slots.set(read);
         lastReadNanos = threads.clock().nanoTime();
         suspected.clear();
-        watch.start();
+
         Set<Host> members = read.nodes();
         executors.forEach((address, executor) -> {
             if (!members.contains(address) && executors.remove(address, executor)) {

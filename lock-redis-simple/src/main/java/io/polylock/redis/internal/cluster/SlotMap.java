@@ -12,7 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -114,41 +113,11 @@ final class SlotMap {
         return new SlotMap(changed, replicas, ids);
     }
 
-    /** The same map with the replicas of another one too. None is dropped, because a node leaves out those that it cannot reach. */
-    SlotMap withReplicasOf(SlotMap other) {
-        Set<Host> all = new LinkedHashSet<>(replicas);
-        all.addAll(other.replicas);
-        Map<Host, String> allIds = new HashMap<>(ids);
-        allIds.putAll(other.ids);
-        return new SlotMap(mastersBySlot, all, allIds);
-    }
-
-    /** Empty for a master that only a redirection has named. */
-    Optional<String> idOf(Host node) {
-        return Optional.ofNullable(ids.get(node));
-    }
-
-    boolean hasId(String id) {
-        return ids.containsValue(id);
-    }
-
-    /** Returns whether another map has a node of this one, at the same address. */
-    boolean sharesANodeWith(SlotMap other) {
-        return !Collections.disjoint(ids.entrySet(), other.ids.entrySet());
-    }
-
     /** The masters and the replicas. */
     Set<Host> nodes() {
         Set<Host> nodes = new LinkedHashSet<>(masters().keySet());
         nodes.addAll(replicas);
         return nodes;
-    }
-
-    /** Returns whether a replica of this map is a master in another one. Compares its id, because another cluster may have its address now. */
-    boolean isPromotedIn(SlotMap other, Host replica) {
-        return replicas.contains(replica)
-                && other.masters().containsKey(replica)
-                && Objects.equals(ids.get(replica), other.ids.get(replica));
     }
 
     /** Returns whether this map has nodes, and another one has none of their ids and none of the addresses of its masters. */
@@ -168,10 +137,6 @@ final class SlotMap {
             }
         }
         return masters;
-    }
-
-    Set<Host> replicas() {
-        return replicas;
     }
 
     /** The first slot without a master. */

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
+import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.exceptions.JedisConnectionException;
@@ -140,6 +141,19 @@ public final class DirectConnectionPool implements ConnectionPool {
                     Outcome.REFUSED,
                     serverName
                             + " expects TLS on this port: the URL must begin with rediss, or valkeys, instead of redis");
+        }
+    }
+
+    /** Sends a command that only reads, and returns its reply or throws an exception of Jedis. */
+    public Object ask(CommandArguments command, Deadline deadline) {
+        RedisConnection connection = borrow(deadline);
+        try {
+            Object reply = connection.exchange(command, deadline);
+            release(connection);
+            return reply;
+        } catch (RuntimeException e) {
+            discard(connection);
+            throw e;
         }
     }
 

@@ -5,6 +5,7 @@ import io.polylock.LockBackendException;
 import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.engine.internal.support.Causes;
 import io.polylock.redis.internal.script.RedisErrors;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
@@ -20,7 +21,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.apache.commons.pool2.PooledObject;
 import org.apache.commons.pool2.PooledObjectFactory;
+import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Connection;
+import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.util.Pool;
 
@@ -171,6 +174,20 @@ public final class JedisConnectionPool implements ConnectionPool {
             identity.complete(mapErrors(deadline, () -> awaitWorker(deadline, this::readIdentity, identity::complete)));
         }
         return identity.resultNow();
+    }
+
+    /** Returns the answer to {@code INFO replication} on a connection outside the pool. Waits with the timeouts of the client. */
+    public String replicationOnNewConnection() {
+        return mapErrors(RedisConnection.NO_DEADLINE, () -> {
+            PooledObject<Connection> connection = pool.getFactory().makeObject();
+            try {
+                return ReplyValues.text(connection
+                        .getObject()
+                        .executeCommand(new CommandArguments(Command.INFO).addObjects("replication")));
+            } finally {
+                pool.getFactory().destroyObject(connection);
+            }
+        });
     }
 
     private ServerIdentity readIdentity() throws Exception {

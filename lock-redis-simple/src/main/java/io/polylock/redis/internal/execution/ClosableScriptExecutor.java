@@ -3,7 +3,7 @@ package io.polylock.redis.internal.execution;
 
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
-import java.util.Optional;
+import java.util.Map;
 
 /** Rejects scripts after the backend was closed. Shared by the backend and all of its features. Thread-safe. */
 public final class ClosableScriptExecutor implements ScriptExecutor {
@@ -40,8 +40,8 @@ public final class ClosableScriptExecutor implements ScriptExecutor {
     }
 
     @Override
-    public Optional<String> setting(String name, Deadline deadline) {
-        return executor.setting(name, deadline);
+    public Map<String, String> settings(String pattern, Deadline deadline) {
+        return executor.settings(pattern, deadline);
     }
 
     /** The executor without the check, for cleanup that other managers depend on, and for its loss listener. */

@@ -89,11 +89,11 @@ public final class JedisScriptExecutor implements ScriptExecutor {
     }
 
     @Override
-    public Optional<String> setting(String name, Deadline deadline) {
-        CompletableFuture<Optional<String>> value = new CompletableFuture<>();
-        boolean started = threads.tryExecute("client", () -> value.complete(new SettingQuery(name).through(client)));
+    public Map<String, String> settings(String pattern, Deadline deadline) {
+        CompletableFuture<Map<String, String>> value = new CompletableFuture<>();
+        boolean started = threads.tryExecute("client", () -> value.complete(new SettingQuery(pattern).through(client)));
         return threads.await(value, started ? threads.remaining(deadline) : Duration.ZERO)
-                .orElse(Optional.empty());
+                .orElse(Map.of());
     }
 
     public UnifiedJedis client() {

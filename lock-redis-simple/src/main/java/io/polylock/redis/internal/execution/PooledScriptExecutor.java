@@ -14,12 +14,11 @@ import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
 import io.polylock.spi.support.RequestQueue;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.exceptions.JedisDataException;
 
@@ -49,33 +48,18 @@ public final class PooledScriptExecutor implements NodeExecutor {
     /** Gives batches the connections in their order. A pool prefers the sender that has just returned one to a sender that waits. */
     private final Semaphore turns;
 
-    private final ReplicaAcknowledgement replicas;
-    private final ServerCheck serverCheck;
-
-    /** The scripts that were sent as text before, so that the server probably has them in its cache. */
-    private final Set<Script> cached = ConcurrentHashMap.newKeySet();
-
+    private final ServerLink link;
     private volatile Runnable lossListener = () -> {};
 
     /**
      * Creates an executor without connecting.
      *
      * @param connections the size of the pool, or a negative number if it has no limit
-     * @param replicas the replicas that must acknowledge a grant or a renewal
+     * @param link is closed with the executor
      */
-    public PooledScriptExecutor(
-            BackendThreads threads, ConnectionPool pool, int connections, ReplicaAcknowledgement replicas) {
-        this(threads, pool, connections, replicas, new ServerCheck());
-    }
-
-    private PooledScriptExecutor(
-            BackendThreads threads,
-            ConnectionPool pool,
-            int connections,
-            ReplicaAcknowledgement replicas,
-            ServerCheck serverCheck) {
+    public PooledScriptExecutor(BackendThreads threads, ConnectionPool pool, int connections, ServerLink link) {
         this.pool = pool;
-        this.serverCheck = serverCheck;
+        this.link = link;
         int limit = connections < 0 ? Integer.MAX_VALUE : connections;
         var shared = new RequestQueue.Pool(
                 threads, limit, pool::serverName, () -> RedisErrors.queuedTooLong(pool.serverName()));
@@ -84,12 +68,6 @@ public final class PooledScriptExecutor implements NodeExecutor {
         this.acquireQueue = newQueue(AcquireLimiter.unreserved(limit), shared, acquireSenders);
         this.holderQueue = newQueue(limit, shared, holderSenders);
         this.turns = new Semaphore(limit, true);
-        this.replicas = replicas;
-    }
-
-    /** Returns an executor with its own queues for another pool. The server is checked once for both. */
-    PooledScriptExecutor onSameServer(BackendThreads threads, ConnectionPool other, int connections) {
-        return new PooledScriptExecutor(threads, other, connections, replicas, serverCheck);
     }
 
     private RequestQueue<Script.Call, Object> newQueue(
@@ -118,12 +96,12 @@ public final class PooledScriptExecutor implements NodeExecutor {
 
     @Override
     public Object query(CommandArguments command, Deadline deadline) {
-        return withConnection(deadline, connection -> connection.exchange(command, deadline));
+        return withConnection(deadline, connection -> connection.exchange(command, deadline), _ -> true);
     }
 
     @Override
-    public Optional<String> setting(String name, Deadline deadline) {
-        return new SettingQuery(name).on(pool, deadline);
+    public Map<String, String> settings(String pattern, Deadline deadline) {
+        return new SettingQuery(pattern).on(pool, deadline);
     }
 
     @Override
@@ -139,6 +117,7 @@ public final class PooledScriptExecutor implements NodeExecutor {
     @Override
     public void close() {
         pool.close();
+        link.close();
         acquireSenders.close();
         holderSenders.close();
     }
@@ -160,26 +139,26 @@ public final class PooledScriptExecutor implements NodeExecutor {
     }
 
     private void execute(List<BatchedRequest<Script.Call, Object>> requests, Deadline deadline) {
-        withConnection(deadline, connection -> {
-            new ScriptBatch(this, connection, replicas).run(requests, deadline);
-            return requests;
-        });
+        var _ = withConnection(
+                deadline,
+                connection -> new ScriptBatch(link, connection, serverName(), deadline).run(requests),
+                Boolean::booleanValue);
     }
 
     /**
      * Runs work on a connection and gives the connection back: to the pool, or closed if unread replies may follow. After an error
      * that concerns the server, and not only the request, the idle connections are closed too.
      */
-    private <T> T withConnection(Deadline deadline, Function<RedisConnection, T> work) {
-        if (serverCheck.isPending()) {
-            serverCheck.run(pool, deadline);
+    private <T> T withConnection(Deadline deadline, Function<RedisConnection, T> work, Predicate<T> isReusable) {
+        if (link.serverCheck.isPending()) {
+            link.serverCheck.run(pool, deadline);
         }
         RedisConnection connection = pool.borrow(deadline);
         boolean reusable = false;
         try {
             requireTime(deadline);
             T result = work.apply(connection);
-            reusable = true;
+            reusable = isReusable.test(result);
             return result;
         } catch (LockBackendException | JedisDataException e) {
             LockBackendException failure = e instanceof JedisDataException error
@@ -203,11 +182,6 @@ public final class PooledScriptExecutor implements NodeExecutor {
                 lossListener.run();
             }
         }
-    }
-
-    /** The short form of a script that the server has in its cache, otherwise the long form. */
-    CommandArguments command(Script.Call call) {
-        return cached.add(call.script()) ? call.byText() : call.byDigest();
     }
 
     private void requireTime(Deadline deadline) {

@@ -16,7 +16,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
  *
  * <p>Source: <a href="https://redis.io/docs/latest/commands/wait/">WAIT</a>.
  *
- * @param count the number of replicas, or 0 if none must
+ * @param count the number of replicas, 0 if none must, or a negative number for all that keep up
  * @param within the maximum time to wait for them
  */
 public record ReplicaAcknowledgement(int count, Duration within) {
@@ -24,8 +24,12 @@ public record ReplicaAcknowledgement(int count, Duration within) {
     /** The least time between the end of the WAIT and the deadline, so that the reply to the WAIT arrives in time. */
     private static final long LEAST_MARGIN_MILLIS = 5;
 
+    boolean isAutomatic() {
+        return count < 0;
+    }
+
     /**
-     * Waits until the replicas have acknowledged all writes of the connection.
+     * Waits until a fixed number of replicas have acknowledged all writes of the connection.
      *
      * @throws LockBackendException with an unknown outcome if they did not in time, because a replica without the write may become
      *     the master

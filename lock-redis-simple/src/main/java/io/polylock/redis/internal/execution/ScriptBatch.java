@@ -4,18 +4,23 @@ package io.polylock.redis.internal.execution;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redis.internal.script.Script.Route;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.RequestFailures;
+import io.polylock.redissupport.internal.master.LeaseStep;
+import io.polylock.redissupport.internal.master.Master;
+import io.polylock.redissupport.internal.master.RememberedLease;
+import io.polylock.redissupport.internal.master.RoundTrip;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BatchedRequest;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import redis.clients.jedis.CommandArguments;
@@ -25,7 +30,7 @@ import redis.clients.jedis.exceptions.JedisNoScriptException;
 import redis.clients.jedis.exceptions.JedisRedirectionException;
 
 /**
- * One or several scripts in a round trip on one connection. Redis replies in the order of the requests, and the batch reads every
+ * One or several scripts on one connection, usually in one round trip. Redis replies in the order of the requests, and the batch reads every
  * reply, also one whose caller has given up. For one thread at a time.
  */
 final class ScriptBatch {
@@ -35,17 +40,38 @@ final class ScriptBatch {
 
     private static final int BYTES_AROUND_AN_ARGUMENT = 8;
 
-    private final PooledScriptExecutor executor;
+    private final ServerLink link;
     private final RedisConnection connection;
-    private final ReplicaAcknowledgement replicas;
-    private final Map<BatchedRequest<Script.Call, Object>, Object> unacknowledged = new LinkedHashMap<>();
+    private final String serverName;
+    private final Deadline deadline;
+
+    /** The scripts that the server has lost from its cache. Each is sent as text once. */
+    private Set<Script> lost = Set.of();
 
     private Optional<LockBackendException> serverError = Optional.empty();
+    private boolean isConnectionLost;
 
-    ScriptBatch(PooledScriptExecutor executor, RedisConnection connection, ReplicaAcknowledgement replicas) {
-        this.executor = executor;
+    /** A request on its way, with the arguments of its check and later with its result. */
+    private static final class Sent {
+
+        final BatchedRequest<Script.Call, Object> request;
+        final LeaseStep step;
+        final List<String> check;
+        Optional<RoundTrip.Result> open = Optional.empty();
+
+        Sent(BatchedRequest<Script.Call, Object> request, List<String> check) {
+            this.request = request;
+            this.step = request.content().step();
+            this.check = check;
+        }
+    }
+
+    /** @param deadline the latest deadline of the requests */
+    ScriptBatch(ServerLink link, RedisConnection connection, String serverName, Deadline deadline) {
+        this.link = link;
         this.connection = connection;
-        this.replicas = replicas;
+        this.serverName = serverName;
+        this.deadline = deadline;
     }
 
     /** The approximate size of a call on the connection. */
@@ -65,59 +91,117 @@ final class ScriptBatch {
     /**
      * Sends the scripts, and completes each request as soon as its result is known.
      *
-     * @param deadline the latest deadline of the requests
+     * @return false if the connection must not be used again, although no request has failed by that
      * @throws LockBackendException also after all scripts have a result, if one of them failed by an error that concerns the
      *     server: the connection must not be used again
      */
-    void run(List<BatchedRequest<Script.Call, Object>> requests, Deadline deadline) {
+    boolean run(List<BatchedRequest<Script.Call, Object>> requests) {
         connection.setDeadline(deadline);
-        List<BatchedRequest<Script.Call, Object>> notCached = readReplies(send(requests));
-        while (!notCached.isEmpty()) {
-            notCached = readReplies(sendAgain(notCached));
+        List<BatchedRequest<Script.Call, Object>> open = requests;
+        while (!open.isEmpty() && !isConnectionLost) {
+            open = roundTrip(open);
         }
-        awaitReplicas(deadline);
+        open.forEach(request ->
+                request.failed(RedisErrors.noConnection(serverName, new IOException("it has closed the connection"))));
         if (serverError.isPresent()) {
             throw serverError.get();
         }
+        return !isConnectionLost;
     }
 
-    /** Puts the scripts into the buffer of the connection, except those whose deadline has passed. */
-    private List<BatchedRequest<Script.Call, Object>> send(List<BatchedRequest<Script.Call, Object>> requests) {
-        List<BatchedRequest<Script.Call, Object>> sent = new ArrayList<>(requests.size());
+    /** Returns the requests whose script has not run, and is to be sent again. */
+    private List<BatchedRequest<Script.Call, Object>> roundTrip(List<BatchedRequest<Script.Call, Object>> requests) {
+        RoundTrip trip = link.begin(connection);
+        List<Sent> sent = send(trip, requests);
+        ReplicaWait wait = new ReplicaWait(link, connection, trip, deadline);
+        if (awaitsReplicas(sent)) {
+            wait.sendInPacket();
+        }
+        List<BatchedRequest<Script.Call, Object>> again = new ArrayList<>();
+        for (Sent each : sent) {
+            try {
+                read(trip, each);
+            } catch (JedisNoScriptException _) {
+                lost = lost.isEmpty() ? new HashSet<>() : lost;
+                lost.add(each.request.content().checked(each.check).script());
+                again.add(each.request);
+            } catch (JedisDataException e) {
+                fail(each, RedisErrors.refused(serverName, e));
+            }
+        }
+        wait.receive();
+        settle(trip, sent, wait);
+        for (Sent each : sent) {
+            if (each.open.isPresent() && admit(trip, each, each.open.get())) {
+                again.add(each.request);
+            }
+        }
+        return again;
+    }
+
+    /** Puts the scripts into the buffer of the connection, except those that are refused or whose deadline has passed. */
+    private List<Sent> send(RoundTrip trip, List<BatchedRequest<Script.Call, Object>> requests) {
+        List<Sent> sent = new ArrayList<>(requests.size());
         for (BatchedRequest<Script.Call, Object> request : requests) {
-            if (request.claim()) {
-                Script.Call call = request.content();
-                if (call.route() == Route.IMPORTER) {
-                    connection.send(new CommandArguments(Command.ASKING));
-                    connection.send(call.byText());
-                } else {
-                    connection.send(executor.command(call));
-                }
-                sent.add(request);
+            Optional<LockBackendException> refusal =
+                    trip.refusal(request.content().step());
+            if (refusal.isPresent()) {
+                request.failed(refusal.get());
+            } else if (request.claim()) {
+                Sent each = new Sent(request, trip.check(request.content().step()));
+                write(request.content().checked(each.check));
+                sent.add(each);
+            } else if (request.isWritten()) { // the earlier attempt has not run
+                request.failed(RequestFailures.noTimeLeft(serverName));
             }
         }
         return sent;
     }
 
-    /** Returns the requests whose script the server no longer had. They have not run. */
-    private List<BatchedRequest<Script.Call, Object>> readReplies(List<BatchedRequest<Script.Call, Object>> sent) {
-        List<BatchedRequest<Script.Call, Object>> notCached = new ArrayList<>();
-        for (BatchedRequest<Script.Call, Object> request : sent) {
-            try {
-                answered(
-                        request,
-                        request.content().route() == Route.IMPORTER ? receiveAfterAsking() : connection.receive());
-            } catch (JedisNoScriptException _) {
-                notCached.add(request);
-            } catch (JedisDataException e) {
-                LockBackendException failure = RedisErrors.refused(executor.serverName(), e);
-                request.failed(failure);
-                if (RedisErrors.concernsServer(failure)) {
-                    serverError = Optional.of(failure);
-                }
+    private void write(Script.Call call) {
+        if (call.route() == Route.IMPORTER) {
+            connection.send(new CommandArguments(Command.ASKING));
+            connection.send(call.byText());
+        } else {
+            connection.send(!lost.isEmpty() && lost.remove(call.script()) ? call.byText() : link.command(call));
+        }
+    }
+
+    private static boolean awaitsReplicas(List<Sent> sent) {
+        for (Sent each : sent) {
+            if (each.step.awaitsReplicas()) {
+                return true;
             }
         }
-        return notCached;
+        return false;
+    }
+
+    /** Completes a request, or leaves it open if its reply does not count yet or its script has not run. */
+    private void read(RoundTrip trip, Sent sent) {
+        Object answer = sent.request.content().route() == Route.IMPORTER ? receiveAfterAsking() : connection.receive();
+        RoundTrip.Result result;
+        try {
+            result = trip.read(sent.step, sent.check, answer);
+        } catch (LockBackendException e) {
+            fail(sent, e);
+            return;
+        }
+        if (!sent.check.isEmpty()) {
+            link.leadsTo(connection, result.master());
+        }
+        if (result.reply().isPresent() && !needsSettling(sent, result.reply().get())) {
+            sent.request.answered(result.reply().get());
+        } else {
+            sent.open = Optional.of(result);
+        }
+    }
+
+    private boolean needsSettling(Sent sent, Object reply) {
+        return sent.step.needsConfirmation(reply) || awaitsFixedNumber(sent, reply);
+    }
+
+    private boolean awaitsFixedNumber(Sent sent, Object reply) {
+        return link.replicas.count() > 0 && sent.request.content().script().isLease(reply);
     }
 
     /** Reads both replies. If the server refused ASKING and therefore redirects the script, the refusal is the error. */
@@ -137,39 +221,77 @@ final class ScriptBatch {
         return connection.receive();
     }
 
-    private void answered(BatchedRequest<Script.Call, Object> request, Object reply) {
-        if (replicas.count() > 0 && request.content().script().isLease(reply)) {
-            unacknowledged.put(request, reply);
-        } else {
-            request.answered(reply);
-        }
-    }
-
-    /** Sends the text of each script once, which puts it into the cache for the following requests. */
-    private List<BatchedRequest<Script.Call, Object>> sendAgain(List<BatchedRequest<Script.Call, Object>> notCached) {
-        Set<Script> sentAsText = new HashSet<>();
-        List<BatchedRequest<Script.Call, Object>> sent = new ArrayList<>();
-        for (BatchedRequest<Script.Call, Object> request : notCached) {
-            Script.Call call = request.content();
-            if (request.deadline().hasPassed()) {
-                request.failed(RequestFailures.noTimeLeft(executor.serverName()));
-            } else {
-                connection.send(sentAsText.add(call.script()) ? call.byText() : call.byDigest());
-                sent.add(request);
+    /** Completes the requests whose replies wait for replicas or for the arbiter. */
+    private void settle(RoundTrip trip, List<Sent> sent, ReplicaWait wait) {
+        for (Sent each : sent) {
+            if (each.open.isPresent() && each.open.get().reply().isPresent()) {
+                Master master = each.open.get().master();
+                Object reply = each.open.get().reply().get();
+                each.open = Optional.empty();
+                try {
+                    if (awaitsFixedNumber(each, reply)) {
+                        wait.requireFixedNumber(serverName);
+                    } else {
+                        trip.confirm(master, each.step.awaitsReplicas() ? wait.of(master) : Optional.empty(), deadline);
+                    }
+                    trip.count(each.step, reply, master);
+                    each.request.answered(reply);
+                } catch (LockBackendException e) {
+                    fail(each, e);
+                }
             }
         }
-        return sent;
+        isConnectionLost = wait.hasLostConnection();
     }
 
-    private void awaitReplicas(Deadline deadline) {
-        if (unacknowledged.isEmpty()) {
-            return;
+    /** Returns whether a script that has not run is to be sent again. */
+    private boolean admit(RoundTrip trip, Sent sent, RoundTrip.Result undone) {
+        if (serverError.isPresent()) {
+            sent.request.failed(new LockBackendException(
+                    Outcome.NOT_APPLIED, String.valueOf(serverError.get().getMessage()), serverError.get()));
+            return false;
         }
         try {
-            replicas.await(connection, deadline, executor.serverName());
-            unacknowledged.forEach(BatchedRequest::answered);
+            trip.admit(undone, sent.step, (leases, check, _) -> restore(leases, check), deadline);
         } catch (LockBackendException e) {
-            unacknowledged.keySet().forEach(request -> request.failed(e));
+            fail(sent, e);
+            return false;
+        }
+        if (sent.step instanceof LeaseStep.Watch) {
+            sent.request.answered(ReplyValues.NOTHING);
+            return false;
+        }
+        return true;
+    }
+
+    /** Uses this connection, because no other may be free. A node of a cluster redirects the leases of other slots. */
+    private List<Object> restore(List<RememberedLease> leases, List<String> check) {
+        Set<Script> sentAsText = new HashSet<>();
+        for (RememberedLease lease : leases) {
+            Script.Call call = link.keeper.restore(lease, check);
+            connection.send(sentAsText.add(call.script()) ? call.byText() : call.byDigest());
+        }
+        List<Object> answers = new ArrayList<>();
+        Optional<LockBackendException> failure = Optional.empty();
+        while (answers.size() < leases.size()) {
+            try {
+                answers.add(connection.receive());
+            } catch (JedisDataException e) {
+                LockBackendException error = RedisErrors.refused(serverName, e);
+                failure = RedisErrors.concernsServer(error) ? Optional.of(error) : failure;
+                answers.add(ReplyValues.NOTHING);
+            }
+        }
+        if (failure.isPresent()) {
+            throw failure.get();
+        }
+        return answers;
+    }
+
+    private void fail(Sent sent, LockBackendException failure) {
+        sent.request.failed(failure);
+        if (RedisErrors.concernsServer(failure)) {
+            serverError = Optional.of(failure);
         }
     }
 }

@@ -4,7 +4,7 @@ package io.polylock.redis.internal.execution;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.Deadline;
-import java.util.Optional;
+import java.util.Map;
 
 /** Runs Lua scripts on Redis. Thread-safe. */
 public interface ScriptExecutor extends AutoCloseable {
@@ -18,9 +18,9 @@ public interface ScriptExecutor extends AutoCloseable {
      */
     default void setLossListener(Runnable listener) {}
 
-    /** Reads a setting by CONFIG GET. Returns empty if the server does not tell it in time, or if there are several servers. */
-    default Optional<String> setting(String name, Deadline deadline) {
-        return Optional.empty();
+    /** Reads settings by CONFIG GET. Returns none if the server does not tell them in time, or if there are several servers. */
+    default Map<String, String> settings(String pattern, Deadline deadline) {
+        return Map.of();
     }
 
     /** The address of the server, for messages. */

@@ -3,13 +3,17 @@ package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.engine.internal.support.ExpiringFlag;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
-import io.polylock.redissupport.internal.EvictionWarning;
+import io.polylock.redis.internal.script.ScriptCalls;
 import io.polylock.redissupport.internal.ReplyValues;
+import io.polylock.redissupport.internal.master.Masters;
+import io.polylock.redissupport.internal.master.ServerFacts;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import redis.clients.jedis.CommandArguments;
@@ -18,8 +22,8 @@ import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Reads the version, the role and the eviction policy of a server before the first script, by one INFO. Locks need Redis 6.2.
- * Thread-safe.
+ * Reads the version and the role of a server before the first script, by one INFO. Locks need Redis 6.2. The check also finds a proxy, which
+ * answers scripts but shows no master. Thread-safe.
  */
 public final class ServerCheck {
 
@@ -28,12 +32,26 @@ public final class ServerCheck {
 
     private static final Pattern VERSION = Pattern.compile("(?m)^redis_version:(([0-9]{1,4})\\.([0-9]{1,4})\\S*)");
 
-    private final EvictionWarning eviction = new EvictionWarning();
+    /** An operator may permit INFO later. */
+    private static final Duration WHILE_HIDDEN = Duration.ofMinutes(10);
+
+    private final Masters masters;
+    private final ExpiringFlag wasJustChecked = new ExpiringFlag();
     private volatile boolean done;
+    private volatile boolean isHidden;
+
+    public ServerCheck(Masters masters) {
+        this.masters = masters;
+    }
 
     /** Returns true until one check has ended. A server that is refused is checked again before each script. */
     public boolean isPending() {
-        return !done;
+        return !done || (isHidden && wasJustChecked.trySetFor(WHILE_HIDDEN));
+    }
+
+    /** Returns whether the server has refused INFO, or has answered without the id of a master. */
+    boolean isHidden() {
+        return isHidden;
     }
 
     /**
@@ -42,38 +60,58 @@ public final class ServerCheck {
      * @throws LockBackendException if the server is too old or a writable replica, or expects TLS on a connection without TLS
      */
     public void run(ConnectionPool pool, Deadline deadline) {
+        Consumer<RedisConnection> info =
+                connection -> check(connection, pool.serverName(), deadline.within(TIME_LIMIT));
+        Ending first = attempt(pool, deadline, info);
+        if (first != Ending.ANSWERED) {
+            pool.failIfServerExpectsTls(deadline.within(TIME_LIMIT));
+        }
+        // A server that has just stopped closes connections too, but not only those with INFO.
+        if (first == Ending.CLOSED
+                && attempt(pool, deadline, connection -> runAScript(connection, deadline)) == Ending.ANSWERED
+                && attempt(pool, deadline, info) == Ending.CLOSED) {
+            ended(new ServerFacts(""));
+        }
+        done |= first == Ending.SILENT; // the check of each script does without this one
+    }
+
+    private enum Ending {
+        ANSWERED,
+        CLOSED,
+        SILENT
+    }
+
+    private static Ending attempt(ConnectionPool pool, Deadline deadline, Consumer<RedisConnection> question) {
         RedisConnection connection = pool.borrow(deadline);
-        boolean answered = false;
+        Ending ending = Ending.SILENT;
         try {
-            check(connection, pool.serverName(), deadline.within(TIME_LIMIT));
-            answered = true;
-        } catch (JedisException _) {
-            // the script that follows reports the error
+            question.accept(connection);
+            ending = Ending.ANSWERED;
+        } catch (JedisException e) { // the script that follows reports the error
+            ending = RedisErrors.isTimeout(e) ? Ending.SILENT : Ending.CLOSED;
         } finally {
-            if (answered) {
+            if (ending == Ending.ANSWERED) {
                 pool.release(connection);
             } else {
                 pool.discard(connection);
             }
         }
-        if (!answered) {
-            pool.failIfServerExpectsTls(deadline.within(TIME_LIMIT));
-        }
+        return ending;
+    }
+
+    private static void runAScript(RedisConnection connection, Deadline deadline) {
+        var _ = connection.exchange(ScriptCalls.nothing().byText(), deadline.within(TIME_LIMIT));
     }
 
     private void check(RedisConnection connection, String serverName, Deadline deadline) {
-        String info;
+        String info = "";
         try {
             info = ReplyValues.text(connection.exchange(new CommandArguments(Command.INFO), deadline));
-        } catch (JedisException e) {
-            if (e instanceof JedisDataException error && RedisErrors.isConnectionRejected(error)) {
-                throw RedisErrors.refused(serverName, error);
+        } catch (JedisDataException error) {
+            LockBackendException refusal = RedisErrors.refused(serverName, error);
+            if (RedisErrors.concernsServer(refusal) || refusal.outcome() == Outcome.NOT_APPLIED) {
+                throw refusal; // says nothing about INFO
             }
-            done = true;
-            if (e instanceof JedisDataException) {
-                return; // INFO is not permitted
-            }
-            throw e;
         }
         Matcher version = VERSION.matcher(info);
         if (version.find() && isTooOld(version) && !supportsGetex(connection, deadline)) {
@@ -87,8 +125,15 @@ public final class ServerCheck {
                     serverName
                             + " is a replica that accepts writes, which its master does not get; connect to the master");
         }
+        ServerFacts facts = new ServerFacts(info);
+        masters.checkSettings(facts, serverName);
+        ended(facts);
+    }
+
+    private void ended(ServerFacts facts) {
+        wasJustChecked.setFor(WHILE_HIDDEN);
+        isHidden = facts.id().isEmpty();
         done = true;
-        eviction.check(serverName, info);
     }
 
     private static boolean isTooOld(Matcher version) {

@@ -5,7 +5,7 @@ import io.polylock.LockBackendException;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.spi.Deadline;
-import java.util.Optional;
+import java.util.Map;
 import redis.clients.jedis.BuilderFactory;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.CommandObject;
@@ -14,43 +14,43 @@ import redis.clients.jedis.UnifiedJedis;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 
-/** Reads a setting of a server. Many servers forbid that, so a refusal is no error and leaves the other connections alone. */
-record SettingQuery(String name) {
+/** Reads settings of a server. Many servers forbid that, so a refusal is no error and leaves the other connections alone. */
+record SettingQuery(String pattern) {
 
-    Optional<String> on(ConnectionPool pool, Deadline deadline) {
+    Map<String, String> on(ConnectionPool pool, Deadline deadline) {
         RedisConnection connection;
         try {
             connection = pool.borrow(deadline);
         } catch (LockBackendException noConnection) {
-            return Optional.empty();
+            return Map.of();
         }
-        Optional<String> value;
+        Map<String, String> value;
         try {
-            value = valueIn(connection.exchange(command(), deadline));
+            value = valuesIn(connection.exchange(command(), deadline));
         } catch (JedisDataException forbidden) {
-            value = Optional.empty();
+            value = Map.of();
         } catch (RuntimeException closedOrIgnoredByAProxy) {
             pool.discard(connection);
-            return Optional.empty();
+            return Map.of();
         }
         pool.release(connection);
         return value;
     }
 
     /** Waits with the timeouts of the client. */
-    Optional<String> through(UnifiedJedis client) {
+    Map<String, String> through(UnifiedJedis client) {
         try {
-            return valueIn(client.executeCommand(new CommandObject<>(command(), BuilderFactory.RAW_OBJECT)));
+            return valuesIn(client.executeCommand(new CommandObject<>(command(), BuilderFactory.RAW_OBJECT)));
         } catch (JedisException forbidden) {
-            return Optional.empty();
+            return Map.of();
         }
     }
 
     private CommandArguments command() {
-        return new CommandArguments(Command.CONFIG).addObjects("GET", name);
+        return new CommandArguments(Command.CONFIG).addObjects("GET", pattern);
     }
 
-    private Optional<String> valueIn(Object reply) {
-        return Optional.ofNullable(BuilderFactory.STRING_MAP.build(reply).get(name));
+    private Map<String, String> valuesIn(Object reply) {
+        return BuilderFactory.STRING_MAP.build(reply);
     }
 }

@@ -5,10 +5,11 @@ import io.polylock.redis.internal.connection.JedisConnectionPool;
 import io.polylock.redis.internal.connection.RenewalConnections;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redissupport.internal.ScriptResult;
+import io.polylock.redissupport.internal.master.Arbiter;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.util.Pool;
@@ -22,11 +23,16 @@ public final class SharedClientExecutor implements AsyncScriptExecutor {
     private final PooledScriptExecutor requests;
     private final PooledScriptExecutor renewals;
 
-    public SharedClientExecutor(BackendThreads threads, Pool<Connection> pool, ReplicaAcknowledgement replicas) {
+    public SharedClientExecutor(
+            BackendThreads threads, Pool<Connection> pool, ReplicaAcknowledgement replicas, LeaseKeeper keeper) {
         JedisConnectionPool application = new JedisConnectionPool(threads, pool);
-        this.requests = new PooledScriptExecutor(threads, application, pool.getMaxTotal(), replicas);
-        this.renewals =
-                requests.onSameServer(threads, new RenewalConnections(threads, application), RenewalConnections.SIZE);
+        Arbiter arbiter = replicas.isAutomatic()
+                ? Arbiter.ofAddress(_ -> application.replicationOnNewConnection())
+                : Arbiter.NONE;
+        ServerLink link = new ServerLink(keeper, replicas, arbiter, application::serverName);
+        this.requests = new PooledScriptExecutor(threads, application, pool.getMaxTotal(), link);
+        this.renewals = new PooledScriptExecutor(
+                threads, new RenewalConnections(threads, application), RenewalConnections.SIZE, link);
     }
 
     @Override
@@ -52,8 +58,8 @@ public final class SharedClientExecutor implements AsyncScriptExecutor {
     }
 
     @Override
-    public Optional<String> setting(String name, Deadline deadline) {
-        return requests.setting(name, deadline);
+    public Map<String, String> settings(String pattern, Deadline deadline) {
+        return requests.settings(pattern, deadline);
     }
 
     @Override

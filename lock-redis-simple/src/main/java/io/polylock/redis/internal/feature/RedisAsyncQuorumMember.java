@@ -38,12 +38,12 @@ public final class RedisAsyncQuorumMember implements AsyncQuorumMember {
 
     @Override
     public CompletionStage<Ownership> renew(LockRequest request) {
-        return requests.submit(all -> all.renew(request));
+        return requests.submit(all -> all.renew(request).onNodeOfQuorum());
     }
 
     @Override
     public CompletionStage<Ownership> release(LockRequest request) {
-        return requests.release(request);
+        return requests.submit(all -> all.release(request).onNodeOfQuorum());
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.redis.internal.script.Script;
+import io.polylock.redissupport.internal.master.LeaseStep;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +23,11 @@ public record RedisOperation<T>(
     /** Waits for the answer. */
     public T run(ScriptExecutor executor) {
         return parser.apply(executor.run(call, queue, Deadline.in(answerWithin)), executor.serverName());
+    }
+
+    /** The same request for a quorum, which neither waits for the replicas of a node nor writes leases back to one. */
+    RedisOperation<T> onNodeOfQuorum() {
+        return new RedisOperation<>(call.as(LeaseStep.Other.NONE), queue, answerWithin, parser);
     }
 
     /** Sends the request without a thread that waits for the answer. */

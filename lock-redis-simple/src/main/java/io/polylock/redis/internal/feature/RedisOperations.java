@@ -139,12 +139,12 @@ public final class RedisOperations {
                 (reply, serverName) -> replies.confirmation(reply, request.name(), serverName));
     }
 
-    RedisOperation<Memory> memory(Duration answerWithin) {
-        return new RedisOperation<>(calls.memory(), QueueKind.HOLDER, answerWithin, ReplyParser::memory);
+    RedisOperation<Memory> memory(String persistence, Duration answerWithin) {
+        return new RedisOperation<>(calls.memory(persistence), QueueKind.HOLDER, answerWithin, ReplyParser::memory);
     }
 
-    RedisOperation<Memory> vouch(Duration answerWithin) {
-        return new RedisOperation<>(calls.vouch(), QueueKind.HOLDER, answerWithin, ReplyParser::memory);
+    RedisOperation<Memory> vouch(String persistence, Duration answerWithin) {
+        return new RedisOperation<>(calls.vouch(persistence), QueueKind.HOLDER, answerWithin, ReplyParser::memory);
     }
 
     RedisOperation<Optional<String>> exchangeSettings(String settings, Duration ttl, Duration answerWithin) {

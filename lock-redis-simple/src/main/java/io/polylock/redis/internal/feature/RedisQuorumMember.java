@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.feature;
 
+import io.polylock.engine.internal.support.ExpiringFlag;
 import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
@@ -9,19 +10,23 @@ import io.polylock.spi.OwnerToken;
 import io.polylock.spi.QuorumMember;
 import io.polylock.spi.Vote;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
 
 /** The requests of a quorum to one Redis server, which is one of its nodes. Thread-safe. */
 public final class RedisQuorumMember implements QuorumMember {
 
+    /** A server that forbids CONFIG is asked this seldom, because it logs each refusal. */
+    private static final Duration AFTER_REFUSAL = Duration.ofMinutes(10);
+
     private final RedisOperations operations;
     private final ScriptExecutor executor;
-    private final PersistenceWarning persistence;
+    private final ExpiringFlag hidesSettings = new ExpiringFlag();
 
     public RedisQuorumMember(RedisOperations operations, ScriptExecutor executor) {
         this.operations = operations;
         this.executor = executor;
-        this.persistence = new PersistenceWarning(executor);
     }
 
     @Override
@@ -34,17 +39,38 @@ public final class RedisQuorumMember implements QuorumMember {
         return operations.confirm(request, incarnation, token, maxSkew).run(executor);
     }
 
-    /** Also checks the persistence, because a quorum calls this only in the background and for an operator. */
+    /** Also stores whether the server keeps each write, because a quorum calls this only in the background and for an operator. */
     @Override
     public Memory memory(Duration answerWithin) {
-        Deadline deadline = Deadline.in(answerWithin);
-        Memory memory = operations.memory(answerWithin).run(executor);
-        persistence.check(deadline);
-        return memory;
+        return withPersistence(answerWithin, operations::memory);
     }
 
     @Override
     public Memory vouch(Duration answerWithin) {
-        return operations.vouch(answerWithin).run(executor);
+        return withPersistence(answerWithin, operations::vouch);
+    }
+
+    private Memory withPersistence(
+            Duration answerWithin, BiFunction<String, Duration, RedisOperation<Memory>> operation) {
+        Deadline deadline = Deadline.in(answerWithin);
+        Map<String, String> settings =
+                hidesSettings.isSet() ? Map.of() : executor.settings("*append*", deadline.share(2, Duration.ZERO));
+        Memory memory = operation
+                .apply(persistence(settings), Duration.ofNanos(deadline.remainingNanos()))
+                .run(executor);
+        if (settings.isEmpty()) {
+            var _ = hidesSettings.trySetFor(AFTER_REFUSAL);
+        }
+        return memory;
+    }
+
+    private static String persistence(Map<String, String> settings) {
+        if (!settings.containsKey("appendonly")) {
+            return "";
+        }
+        boolean keepsEachWrite = "yes".equals(settings.get("appendonly"))
+                && "always".equals(settings.get("appendfsync"))
+                && !"yes".equals(settings.get("no-appendfsync-on-rewrite"));
+        return keepsEachWrite ? "durable" : "forgetful";
     }
 }

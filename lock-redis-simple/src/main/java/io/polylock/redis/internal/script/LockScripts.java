@@ -4,6 +4,7 @@ package io.polylock.redis.internal.script;
 import static io.polylock.redissupport.internal.LuaScript.block;
 
 import io.polylock.redissupport.internal.LuaReplies;
+import io.polylock.redissupport.internal.master.Restorer;
 
 /**
  * The lock scripts. The directory {@code lua} of this module shows each of them whole. Durations are in milliseconds.
@@ -143,6 +144,35 @@ public final class LockScripts {
             end
             return forbidden and HELD_UNSIGNALLED or HELD
             """);
+
+    static final Script RESTORE = Script.of(
+            """
+            -- Writes back a lease that the server may have forgotten, with its token and its remaining time.
+            local lock_key, companion_key = KEYS[1], KEYS[2]
+            local owner, ttl, token_text, label = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+            """,
+            LuaBlocks.RETENTION,
+            LuaBlocks.READ,
+            LuaBlocks.COMPANION,
+            """
+            local held = read(lock_key, 'getex') -- after this first write, a full server accepts SET
+            local holder = held and string.sub(held, 1, 8)
+            """,
+            Restorer.REQUIRE_NO_LATER_GRANT,
+            """
+            local time = redis.call('time')
+            local now = time[1] * 1000000 + time[2]
+            local left = string.format('%.0f', math.max(ttl, held == owner and redis.call('pttl', lock_key) or 0))
+            """,
+            LuaBlocks.WRITE_COMPANION,
+            """
+            redis.call('set', lock_key, owner, 'px', left)
+            return RESTORED
+            """);
+
+    static final Script NOTHING = Script.of("""
+            -- Changes nothing, and fails unless the server accepts writes. A holder sends it to find out who the master is.
+            """, LuaBlocks.WRITE_NOTHING, "return 0\n");
 
     public static final Script ADD_WAITER = Script.of("""
             -- Adds a backend to the waiting list, and says whether the lock is free. Does not use the second key, the companion.

@@ -28,6 +28,21 @@ final class LuaBlocks {
             end
             """;
 
+    /** Fails unless the server accepts writes. */
+    static final String WRITE_NOTHING = """
+            local written = redis.pcall('getex', KEYS[1])
+            if type(written) == 'table' and not string.find(written.err, 'WRONGTYPE', 1, true) then
+              redis.call('getex', KEYS[1])
+            end
+            """;
+
+    /** Needs {@link #READ}. */
+    static final String COMPANION = """
+            local function companion()
+              return read(companion_key)
+            end
+            """;
+
     /** Sets {@code reply} for the exclusive holder {@code held}, whose remaining TTL is {@code left}. */
     static final String HOLDER_REPLY = """
             -- A holder that the companion does not name belongs to another program, and will not signal its release.

@@ -27,6 +27,32 @@ final class QuorumScripts {
             end
             """;
 
+    /** Needs {@link #INCARNATION}, {@code incarnation_key}, {@code process_key}, {@code new_id} and {@code persistence}. */
+    private static final String NOTICE_RESTART = """
+            -- A restart may have lost the last writes. So the data counts from it, unless the former process has kept each write.
+            -- The process key has the id of the process, or DURABLE. Data without that key stays as old as it is.
+            local DURABLE = 'durable'
+            local info = redis.pcall('info', 'server')
+            local process, uptime = string.match(type(info) == 'string' and info or '', 'run_id:(%x+).*uptime_in_seconds:(%-?%d+)')
+            local former = read(process_key)
+            if process and former and former ~= process and former ~= DURABLE then
+              local time = redis.call('time')
+              local start = (time[1] - math.max(0, uptime - 1)) * 1000000 + time[2]
+              local id, since = incarnation(incarnation_key, new_id, start)
+              if id then
+                redis.call('set', incarnation_key, new_id .. ' ' .. text(math.max(since, start)))
+              end
+            end
+            if persistence == DURABLE or (persistence == '' and former == DURABLE) then
+              process = DURABLE
+            end
+            if process and process ~= former then
+              redis.call('set', process_key, process)
+            elseif not process and former == DURABLE then
+              redis.call('del', process_key)
+            end
+            """;
+
     static final Script JOIN = Script.of(
                     """
             -- Acquires a lock on one node of a quorum, or takes it over from the giver unless that is empty.
@@ -68,13 +94,20 @@ final class QuorumScripts {
             local before = not held and 'free' or held == owner and 'own' or 'givers'
             return {token_text, id, text(math.max(0, now - since)), text(now), before}
             """)
-            .withLeaseReply(List.class::isInstance);
+            .withLeaseReply(List.class::isInstance)
+            .withFirstWhenChecked(block(
+                    "do",
+                    "local incarnation_key, process_key, new_id, persistence = KEYS[4], KEYS[5], ARGV[#ARGV - 1], ''",
+                    LuaBlocks.READ,
+                    INCARNATION,
+                    NOTICE_RESTART));
 
     static final Script READ_INCARNATION = Script.of("""
             -- Returns {incarnation id, its age in us, the clock in us} as text. First stores a new start time, unless that is empty.
-            local incarnation_key = KEYS[1]
-            local new_start, new_id = ARGV[1], ARGV[2]
-            """, LuaBlocks.READ, INCARNATION, """
+            -- The persistence is empty if the server does not tell it.
+            local incarnation_key, process_key = KEYS[1], KEYS[2]
+            local new_start, new_id, persistence = ARGV[1], ARGV[2], ARGV[3]
+            """, LuaBlocks.READ, INCARNATION, NOTICE_RESTART, """
             local time = redis.call('time')
             local now = time[1] * 1000000 + time[2]
             local id, since = incarnation(incarnation_key, new_id, now)

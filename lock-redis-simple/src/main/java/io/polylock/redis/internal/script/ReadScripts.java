@@ -5,6 +5,7 @@ import static io.polylock.redissupport.internal.LuaScript.block;
 
 import io.polylock.redissupport.internal.LuaReplies;
 import io.polylock.redissupport.internal.ReaderGroups;
+import io.polylock.redissupport.internal.master.Restorer;
 
 /**
  * The Lua text of the scripts for readers. The rules of {@link LockScripts} apply. The value of the lock is {@code ID shared ENTRY
@@ -21,12 +22,6 @@ final class ReadScripts {
     private static final String STORE = """
             local function store(members, expiry)
               redis.call('set', lock_key, group .. ' shared ' .. members, 'pxat', expiry)
-            end
-            """;
-
-    private static final String COMPANION = """
-            local function companion()
-              return read(companion_key)
             end
             """;
 
@@ -52,7 +47,7 @@ final class ReadScripts {
                     LuaReplies.REFUSALS,
                     LuaBlocks.READ,
                     LuaBlocks.ADD_WAITER,
-                    COMPANION,
+                    LuaBlocks.COMPANION,
                     """
             local function contended(reply)
               read(lock_key, 'getex')
@@ -129,6 +124,23 @@ final class ReadScripts {
             LuaBlocks.SIGNAL_ALL,
             "return signal_all(waiting_key) and HELD_UNSIGNALLED or HELD\n");
 
+    static final Script RESTORE = Script.of(
+            """
+            -- Writes back a reader that the server may have forgotten.
+            local lock_key, companion_key = KEYS[1], KEYS[2]
+            local owner, ttl, token_text = ARGV[1], ARGV[2], ARGV[3]
+            """,
+            LuaBlocks.RETENTION,
+            LuaBlocks.READ,
+            LuaBlocks.COMPANION,
+            READ_FOR_WRITE,
+            "local holder = held and string.sub(held, 1, 8)\n",
+            Restorer.REQUIRE_NO_LATER_GRANT,
+            GROUP,
+            STORE,
+            ReaderGroups.RESTORE,
+            "return RESTORED\n");
+
     static final Script HOLD_BACK = Script.of(
             """
             -- Holds back new readers for ttl ms, if a group holds the lock. The first argument and the reply are not used.
@@ -137,7 +149,7 @@ final class ReadScripts {
             """,
             LuaBlocks.GROUP_ID,
             LuaBlocks.READ,
-            COMPANION,
+            LuaBlocks.COMPANION,
             READ_FOR_WRITE,
             block("if held and string.find(held, GROUP_ID) then", ReaderGroups.HOLD_BACK),
             "return 0\n");

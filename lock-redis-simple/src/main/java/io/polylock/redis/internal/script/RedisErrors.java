@@ -6,6 +6,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.engine.internal.support.Causes;
 import io.polylock.redissupport.internal.ConnectionErrors;
 import io.polylock.redissupport.internal.ServerErrors;
+import io.polylock.redissupport.internal.master.MasterAddress;
 import java.net.SocketTimeoutException;
 import java.util.Arrays;
 import java.util.List;
@@ -101,6 +102,9 @@ public final class RedisErrors {
 
     /** Returns whether the error concerns the server, so that other connections to it would get it too. */
     public static boolean concernsServer(LockBackendException failure) {
+        if (failure.getCause() instanceof MasterAddress.UnconfirmedMaster) {
+            return true;
+        }
         return failure.getCause() instanceof JedisDataException error
                 && (List.of("READONLY", "MASTERDOWN", "LOADING", "NOAUTH", "WRONGPASS")
                                 .contains(code(error))

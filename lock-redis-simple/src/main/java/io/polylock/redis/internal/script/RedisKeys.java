@@ -21,6 +21,9 @@ public record RedisKeys(String prefix, Retention retention) {
     /** The key for the id of the server's data. The same for all prefixes, because they lose their data together. */
     public static final String INCARNATION = MARK + "node";
 
+    /** The key for the process that has written the data of a quorum's node. */
+    static final String PROCESS = MARK + "process";
+
     public String lock(LockName name) {
         return prefix.concat(name.value());
     }

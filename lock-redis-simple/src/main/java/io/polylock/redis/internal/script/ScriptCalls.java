@@ -2,6 +2,9 @@
 package io.polylock.redis.internal.script;
 
 import io.polylock.redissupport.internal.SharedRenewals;
+import io.polylock.redissupport.internal.Slots;
+import io.polylock.redissupport.internal.master.LeaseStep;
+import io.polylock.redissupport.internal.master.RememberedLease;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -36,16 +39,21 @@ public final class ScriptCalls {
         if (position.isEmpty()) {
             return LockScripts.ACQUIRE.on(
                     lockAndCompanion(request.name()),
-                    List.of(request.owner().value(), ttl(request), request.label(), retention));
+                    2,
+                    List.of(request.owner().value(), ttl(request), request.label(), retention),
+                    new LeaseStep.Acquire(request));
         }
         List<String> arguments = new ArrayList<>(grant(request));
         arguments.addAll(List.of(position.get().channel(), position.get().pushCommand(), retention));
-        return LockScripts.ACQUIRE.onOptionalLast(allKeys(request.name()), arguments);
+        return LockScripts.ACQUIRE.on(allKeys(request.name()), 2, arguments, new LeaseStep.Acquire(request));
     }
 
     public Script.Call handOver(OwnerToken from, LockRequest to) {
         return LockScripts.HAND_OVER.on(
-                lockAndCompanion(to.name()), List.of(to.owner().value(), ttl(to), to.label(), from.value(), retention));
+                lockAndCompanion(to.name()),
+                2,
+                List.of(to.owner().value(), ttl(to), to.label(), from.value(), retention),
+                new LeaseStep.HandOver(from, to));
     }
 
     public Script.Call join(LockRequest request, Optional<OwnerToken> from, Optional<QueuePosition> position) {
@@ -56,17 +64,27 @@ public final class ScriptCalls {
         arguments.add(incarnationId());
         arguments.add(retention);
         return QuorumScripts.JOIN.on(
-                List.of(lock, RedisKeys.companion(lock), RedisKeys.waitingList(lock), RedisKeys.INCARNATION),
-                arguments);
+                List.of(
+                        lock,
+                        RedisKeys.companion(lock),
+                        RedisKeys.waitingList(lock),
+                        RedisKeys.INCARNATION,
+                        RedisKeys.PROCESS),
+                5,
+                arguments,
+                LeaseStep.Other.VOTE);
     }
 
-    public Script.Call memory() {
-        return QuorumScripts.READ_INCARNATION.on(List.of(RedisKeys.INCARNATION), List.of("", incarnationId()));
+    /** @param persistence {@code durable} if the server keeps each write, another word if not, and empty if that is unknown */
+    public Script.Call memory(String persistence) {
+        return QuorumScripts.READ_INCARNATION.on(
+                List.of(RedisKeys.INCARNATION, RedisKeys.PROCESS), List.of("", incarnationId(), persistence));
     }
 
     /** Sets the start time of the server's data to 1970, so that a quorum trusts the server at once. */
-    public Script.Call vouch() {
-        return QuorumScripts.READ_INCARNATION.on(List.of(RedisKeys.INCARNATION), List.of("0", incarnationId()));
+    public Script.Call vouch(String persistence) {
+        return QuorumScripts.READ_INCARNATION.on(
+                List.of(RedisKeys.INCARNATION, RedisKeys.PROCESS), List.of("0", incarnationId(), persistence));
     }
 
     public Script.Call confirm(LockRequest request, String incarnation, long token, Duration maxSkew) {
@@ -101,16 +119,17 @@ public final class ScriptCalls {
             arguments.add(lease.owner().value());
         }
         arguments.addAll(List.of(ttl(leases.getFirst()), retention));
-        return (leases.getFirst().isRead() ? ReadScripts.RENEW : LockScripts.RENEW).on(allKeys, arguments);
+        return (leases.getFirst().isRead() ? ReadScripts.RENEW : LockScripts.RENEW)
+                .on(allKeys, allKeys.size(), arguments, new LeaseStep.Renew(leases));
     }
 
     public Script.Call release(LockRequest request, Optional<QueuePosition> position) {
         String owner = request.owner().value();
-        return new Script.Call(
-                LockScripts.RELEASE,
+        return LockScripts.RELEASE.on(
                 allKeys(request.name()),
                 1,
-                position.map(own -> List.of(owner, own.channel(), retention)).orElse(List.of(owner, retention)));
+                position.map(own -> List.of(owner, own.channel(), retention)).orElse(List.of(owner, retention)),
+                new LeaseStep.Release(request));
     }
 
     /** Always names the waiting list, because the start of a group is signalled. */
@@ -118,15 +137,38 @@ public final class ScriptCalls {
         List<String> arguments = new ArrayList<>(List.of(request.owner().value(), ttl(request)));
         position.ifPresent(own -> arguments.addAll(List.of(own.channel(), own.pushCommand())));
         arguments.add(retention);
-        return ReadScripts.ACQUIRE.onOptionalLast(allKeys(request.name()), arguments);
+        return ReadScripts.ACQUIRE.on(allKeys(request.name()), 2, arguments, new LeaseStep.Acquire(request));
     }
 
     public Script.Call releaseRead(LockRequest request) {
-        return new Script.Call(
-                ReadScripts.RELEASE,
+        return ReadScripts.RELEASE.on(
                 allKeys(request.name()),
                 1,
-                List.of(request.owner().value(), retention));
+                List.of(request.owner().value(), retention),
+                new LeaseStep.Release(request));
+    }
+
+    public Script.Call restore(RememberedLease lease) {
+        LockRequest request = lease.request();
+        return (request.isRead() ? ReadScripts.RESTORE : LockScripts.RESTORE)
+                .on(
+                        lockAndCompanion(request.name()),
+                        List.of(
+                                request.owner().value(),
+                                Long.toString(lease.ttlMillis()),
+                                lease.token(),
+                                request.label(),
+                                retention));
+    }
+
+    /** Reaches the master of a lock by an unused key of its slot, which no migration can move. */
+    public Script.Call nothing(LockName lock) {
+        return LockScripts.NOTHING.on(List.of(RedisKeys.inSlot(Slots.of(keys.lock(lock)))), List.of());
+    }
+
+    /** A script for any single server. */
+    public static Script.Call nothing() {
+        return LockScripts.NOTHING.on(List.of(RedisKeys.INCARNATION), List.of());
     }
 
     public Script.Call holdBackReaders(LockRequest request) {

@@ -8,6 +8,7 @@ import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.redis.internal.connection.MasterQueries;
 import io.polylock.redis.internal.sentinel.Sentinel.Master;
 import io.polylock.redissupport.internal.RequestFailures;
+import io.polylock.redissupport.internal.RequestLocks;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
@@ -108,7 +109,7 @@ public final class MasterLocator implements AutoCloseable {
         if (known.isEmpty() || suspected) {
             // sentinels that do not answer must leave time for the request to the known master
             Deadline queryDeadline = known.isPresent() ? MasterQueries.share(threads, deadline, 2) : deadline;
-            MasterQueries.lock(queryLock, threads.remaining(queryDeadline), serverName());
+            RequestLocks.lock(queryLock, threads.remaining(queryDeadline), serverName());
             try {
                 refresh(queryDeadline);
             } finally {

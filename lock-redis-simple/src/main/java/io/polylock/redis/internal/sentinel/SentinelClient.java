@@ -7,7 +7,9 @@ import io.polylock.redis.internal.connection.ConnectionSettings;
 import io.polylock.redis.internal.connection.DirectConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
+import io.polylock.redis.internal.sentinel.Sentinel.Master;
 import io.polylock.redissupport.internal.ReplyValues;
+import io.polylock.redissupport.internal.master.SentinelView;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import java.util.ArrayList;
@@ -58,6 +60,19 @@ public final class SentinelClient implements Sentinel {
         pool.close();
     }
 
+    SentinelView view(Deadline deadline) {
+        return new SentinelView(fields(query(deadline, "MASTER").getFirst()), mayReachQuorum(deadline));
+    }
+
+    /** A user without the permission for the question cannot know better. */
+    private boolean mayReachQuorum(Deadline deadline) {
+        try {
+            return !query(deadline, "CKQUORUM").isEmpty();
+        } catch (LockBackendException e) {
+            return e.outcome() == Outcome.REFUSED;
+        }
+    }
+
     private List<Object> query(Deadline deadline, String... subcommands) {
         RedisConnection connection = pool.borrow(deadline);
         boolean answered = false;
@@ -93,13 +108,18 @@ public final class SentinelClient implements Sentinel {
         }
     }
 
-    private Master parse(Object addressReply, Object masterReply) {
+    private static Map<String, String> fields(Object masterReply) {
         Map<String, String> fields = new HashMap<>();
         if (masterReply instanceof List<?> parts) {
             for (int i = 0; i + 1 < parts.size(); i += 2) {
                 fields.put(ReplyValues.text(parts.get(i)), ReplyValues.text(parts.get(i + 1)));
             }
         }
+        return fields;
+    }
+
+    private Master parse(Object addressReply, Object masterReply) {
+        Map<String, String> fields = fields(masterReply);
         String epoch = fields.getOrDefault("config-epoch", "");
         if (addressReply instanceof List<?> parts && parts.size() == 2 && epoch.matches("[0-9]{1,18}")) {
             String port = ReplyValues.text(parts.get(1));

@@ -82,7 +82,8 @@ final class SentinelWatch implements AutoCloseable {
                 SafeLog.log(
                         Level.WARNING,
                         "no sentinel answers, so locks stay on Redis at "
-                                + locator.known().orElseThrow().server() + " and a failover is not noticed: "
+                                + locator.known().orElseThrow().server()
+                                + ", and none is granted once it has no replica: "
                                 + e.getMessage());
             }
             throw e;

@@ -14,6 +14,7 @@ import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redissupport.internal.ScriptResult;
 import io.polylock.redissupport.internal.Slots;
+import io.polylock.redissupport.internal.master.LeaseStep;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
@@ -21,7 +22,6 @@ import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -48,8 +48,13 @@ final class ScriptedCluster implements AutoCloseable {
     static final Host A = new Host("a", OptionalInt.of(1));
     static final Host B = new Host("b", OptionalInt.of(1));
     static final Host C = new Host("c", OptionalInt.of(1));
-    static final Script.Call CALL =
-            new Script.Call(Script.of("return 1"), List.of("{x}", "{x}optional"), 1, List.of(), Script.Route.OWNER);
+    static final Script.Call CALL = new Script.Call(
+            Script.of("return 1"),
+            List.of("{x}", "{x}optional"),
+            1,
+            List.of(),
+            Script.Route.OWNER,
+            LeaseStep.Other.NONE);
     static final int SLOT = Slots.of("{x}");
 
     /** A script that has reached a node. */
@@ -62,10 +67,7 @@ final class ScriptedCluster implements AutoCloseable {
     /** The nodes that were asked for the slots. */
     final List<Host> queries = new CopyOnWriteArrayList<>();
 
-    /** The reply of each node to CLUSTER NODES. It matters only for the nodes that the slots leave out. */
-    volatile Function<Host, String> members = node -> "";
-
-    final ClusterTopology topology = new ClusterTopology(threads, List.of(A, B, C), Node::new);
+    final ClusterTopology topology = new ClusterTopology(threads, List.of(A, B, C), (node, _) -> new Node(node));
     final ClusterScriptExecutor executor = new ClusterScriptExecutor(threads, topology);
 
     private final Map<Host, Function<Deadline, Object>> slots = new ConcurrentHashMap<>();
@@ -200,9 +202,6 @@ final class ScriptedCluster implements AutoCloseable {
 
         @Override
         public Object query(CommandArguments command, Deadline deadline) {
-            if (Arrays.equals(command.get(1).getRaw(), "NODES".getBytes(UTF_8))) {
-                return members.apply(address).getBytes(UTF_8);
-            }
             queries.add(address);
             return Objects.requireNonNull(slots.get(address)).apply(deadline);
         }

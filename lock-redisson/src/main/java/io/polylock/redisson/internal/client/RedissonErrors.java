@@ -175,12 +175,13 @@ public final class RedissonErrors {
                 Outcome.REFUSED, serverName + ": its client was shut down; close the lock manager before its client");
     }
 
-    public static LockBackendException unconfirmedMaster(String serverName, Outcome outcome) {
-        return new LockBackendException(
-                outcome,
-                "the master of " + serverName
-                        + " has no replica, and the sentinels do not confirm that it is the master: a"
-                        + " failover is running, or they do not reach it, or none of them answers");
+    /** True if the server has answered with an error that it would also give to a repetition of the command. */
+    public static boolean isRefusal(LockBackendException failure) {
+        return failure.outcome() == Outcome.REFUSED
+                || (failure.outcome() == Outcome.UNKNOWN
+                        && failure.getCause() instanceof RedisException error
+                        && error.getClass() == RedisException.class
+                        && !serverMessage(error).matches("(?s)UNBLOCKED.*|.*(replica|slave) inst.*"));
     }
 
     /** Restores the interrupt of the thread, which the manager converts to an {@link InterruptedException}. */

@@ -7,6 +7,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.polylock.engine.internal.support.Futures;
 import io.polylock.redissupport.internal.Slots;
+import io.polylock.redissupport.internal.master.RoundTrip;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import java.net.InetSocketAddress;
@@ -17,7 +18,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -60,6 +60,7 @@ public final class RedissonInternals {
     private static final RedisCommand<Object> EVALSHA = new CommandWithoutRetry("EVALSHA");
     private static final RedisCommand<Object> EVAL = new CommandWithoutRetry("EVAL");
     private static final RedisCommand<Object> INFO = new CommandWithoutRetry("INFO");
+    private static final RedisCommand<Object> WAIT = new CommandWithoutRetry("WAIT");
     private static final Pattern CLIENT_NAME = Pattern.compile("[!-~]*");
 
     private final Redisson client;
@@ -177,18 +178,17 @@ public final class RedissonInternals {
         }
     }
 
-    /** True if an {@code RLock} waits until a replica has acknowledged its record. */
+    /** False if the application has switched the wait for replicas off. */
     public boolean checksReplicas() {
-        return !config.isSingleConfig() && config.isCheckLockSyncedSlaves();
+        return config.isCheckLockSyncedSlaves();
     }
 
     public boolean isOneServer() {
         return config.isSingleConfig();
     }
 
-    /** True if the sentinels must confirm a master that has no replica. */
-    public boolean checksSentinels() {
-        return config.isSentinelConfig() && checksReplicas();
+    public boolean hasSentinels() {
+        return config.isSentinelConfig();
     }
 
     public boolean isCluster() {
@@ -223,9 +223,14 @@ public final class RedissonInternals {
                 .orElse(new BrokenConnections(List.of(), List.of()));
     }
 
-    /** The answer of the master of a key to {@code INFO memory}. */
-    public CompletionStage<String> memoryInfo(String key) {
-        return executor().writeAsync(key, StringCodec.INSTANCE, INFO, "memory");
+    /** The answer of the master of a key to {@code INFO}. */
+    public Future<?> info(String key) {
+        return executor().writeAsync(key, StringCodec.INSTANCE, INFO);
+    }
+
+    /** The answer of the master of a key to a {@code WAIT} that returns at once. */
+    public Future<?> waitForNone(String key) {
+        return executor().writeAsync(key, StringCodec.INSTANCE, WAIT, 0, 1);
     }
 
     /** One slot of each master that has any, by its address. */
@@ -268,9 +273,9 @@ public final class RedissonInternals {
      * master as that of all. A batch cannot carry the text of a script: Redisson would replace it by the digest, also after the server
      * has lost the script.
      *
-     * @param replicaWithin the timeout of a {@code WAIT} that follows the scripts on the same connection
+     * @param wait a {@code WAIT} that follows the scripts on the same connection
      */
-    public List<Sent> sendDigests(List<ScriptRequest> requests, Deadline deadline, Optional<Duration> replicaWithin) {
+    public List<Sent> sendDigests(List<ScriptRequest> requests, Deadline deadline, Optional<RoundTrip.Wait> wait) {
         CommandBatchService batch = executor()
                 .createCommandBatchService(BatchOptions.defaults()
                         .retryAttempts(0)
@@ -290,18 +295,18 @@ public final class RedissonInternals {
         List<Sent> sent = new ArrayList<>(written.size());
         for (Sent each : written) {
             each.guard.rejectAfterErrorOf(each.reply);
-            Optional<CompletableFuture<Integer>> replicas = replicaWithin.map(_ -> new CompletableFuture<>());
+            Optional<CompletableFuture<Integer>> replicas = wait.map(_ -> new CompletableFuture<>());
             sent.add(new Sent(each.request, each.reply, each.guard, onMissingAnswer, replicas));
         }
-        if (master.isPresent() && replicaWithin.isPresent()) {
-            WaitArgument one = new WaitArgument(sent);
-            RedisCommand<Integer> wait = new RedisCommand<>("WAIT", (Convertor<Integer>) one::answered);
+        if (master.isPresent() && wait.isPresent()) {
+            WaitArgument replicas = new WaitArgument(sent, wait.get().replicas());
+            RedisCommand<Integer> command = new RedisCommand<>("WAIT", (Convertor<Integer>) replicas::answered);
             Future<?> _ = batch.writeAsync(
                     master.get(),
                     StringCodec.INSTANCE,
-                    wait,
-                    one,
-                    replicaWithin.get().toMillis());
+                    command,
+                    replicas,
+                    wait.get().within().toMillis());
         }
         execute(batch, sent);
         return sent;

@@ -16,9 +16,11 @@ public final class WaitArgument {
     public static final int NOT_ASKED = -1;
 
     private final List<Sent> scripts;
+    private final int replicas;
     private final AtomicInteger writes = new AtomicInteger();
 
-    WaitArgument(List<Sent> scripts) {
+    WaitArgument(List<Sent> scripts, int replicas) {
+        this.replicas = replicas;
         this.scripts = scripts;
     }
 
@@ -36,6 +38,6 @@ public final class WaitArgument {
     @Override
     public String toString() {
         writes.incrementAndGet();
-        return "1";
+        return Integer.toString(replicas);
     }
 }

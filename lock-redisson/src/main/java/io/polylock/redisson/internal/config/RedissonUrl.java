@@ -16,6 +16,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.redisson.client.codec.StringCodec;
 import org.redisson.config.Config;
 import org.redisson.config.ConstantDelay;
@@ -44,7 +46,12 @@ public record RedissonUrl(Config config, String withoutPasswords) {
 
     private static final Duration TIMER_TICK = Duration.ofMillis(20);
     private static final int NETTY_THREADS = 2;
-    private static final Set<String> OPTIONS = Set.of("pool", "clientName", "connectTimeout", Retention.OPTION);
+    private static final Set<String> OPTIONS = Set.of("pool", "clientName", "connectTimeout");
+
+    /** The options of the backend, which a URL with a file has too. */
+    private static final Set<String> OF_BACKEND = Stream.concat(
+                    Stream.of(Retention.OPTION), UrlOptions.DATA_LOSS.stream())
+            .collect(Collectors.toUnmodifiableSet());
 
     /**
      * Parses a URL whose scheme is {@code redisson} or {@code redissons}.
@@ -75,7 +82,7 @@ public record RedissonUrl(Config config, String withoutPasswords) {
             throw new IllegalArgumentException("a " + url.scheme() + " URL must be " + url.scheme()
                     + "://host:port/database" + (hasTls(url) ? "" : " or redisson:file.yaml"));
         }
-        url.requireOptions(Set.of(Retention.OPTION));
+        url.requireOptions(OF_BACKEND);
         File file = new File(url.path());
         if (!file.isFile()) {
             throw new IllegalArgumentException("a redisson URL must name a file of Redisson's configuration, and there"
@@ -96,6 +103,7 @@ public record RedissonUrl(Config config, String withoutPasswords) {
     private static Config fromOptions(BackendUrl url, BackendUrl.Host host, int database) {
         UrlOptions options = new UrlOptions(url);
         Set<String> known = new HashSet<>(OPTIONS);
+        known.addAll(OF_BACKEND);
         if (hasTls(url)) {
             known.addAll(UrlOptions.TLS);
             known.add(UrlOptions.VERIFY_HOST);

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 final class QueuedBatch {
 
     private final ScriptExecutor executor;
-    private final ReplicaAcknowledgement acknowledgement;
+    private final CheckedRequests checked;
     private final Repetitions repetitions;
     private final Set<BatchedRequest<?, Object>> openAndRepeated = new HashSet<>();
     private final Map<BatchedRequest<?, Object>, ScriptProgress.Waiting> open = new LinkedHashMap<>();
@@ -38,10 +38,10 @@ final class QueuedBatch {
 
     private record Member(BatchedRequest<?, Object> request, ScriptRequest script) {}
 
-    QueuedBatch(ScriptExecutor executor, ReplicaAcknowledgement acknowledgement, Repetitions repetitions) {
+    QueuedBatch(ScriptExecutor executor, CheckedRequests checked, Repetitions repetitions) {
         this.repetitions = repetitions;
         this.executor = executor;
-        this.acknowledgement = acknowledgement;
+        this.checked = checked;
     }
 
     /** Returns when every request has a result, or is being repeated on another thread. Throws if the client cannot connect. */
@@ -81,12 +81,12 @@ final class QueuedBatch {
     private void send(List<Member> group, Deadline deadline) {
         try {
             if (group.size() == 1 && !repetitions.areAwaitedApart()) {
-                ScriptProgress sent = acknowledgement.send(group.getFirst().script);
+                ScriptProgress sent = checked.send(group.getFirst().script);
                 advance(group.getFirst().request, () -> sent);
                 return;
             }
-            Iterator<ScriptProgress.Waiting> sent = acknowledgement
-                    .send(group.stream().map(Member::script).toList(), deadline)
+            Iterator<ScriptProgress.Waiting> sent = checked.send(
+                            group.stream().map(Member::script).toList(), deadline)
                     .iterator();
             group.forEach(member -> advance(member.request, () -> orAlone(sent.next(), member)));
         } catch (LockBackendException e) {
@@ -104,7 +104,7 @@ final class QueuedBatch {
                     throw e;
                 }
                 openAndRepeated.add(member.request);
-                return acknowledgement.send(member.script);
+                return checked.send(member.script);
             }
         });
     }

@@ -38,7 +38,7 @@ import java.util.function.Supplier;
  */
 public final class ScriptExecutor implements AutoCloseable {
 
-    /** Limits the new connections to an address that keeps leading to a replica. */
+    /** Limits the new connections to an address that keeps leading to a replica or a former master. */
     private static final Duration RECONNECT_INTERVAL = Duration.ofSeconds(1);
 
     private final RedissonInternals internals;
@@ -67,10 +67,13 @@ public final class ScriptExecutor implements AutoCloseable {
     /** Returns the reply of a script, or {@link ReplyValues#NOTHING} for a null. */
     public Object run(ScriptCall call, Deadline deadline) {
         connect(deadline);
+        return send(call, deadline).finish();
+    }
+
+    /** Returns at once. The client must be connected. */
+    ScriptProgress send(ScriptCall call, Deadline deadline) {
         Sent sent = internals.sendDigest(new ScriptRequest(call, deadline));
-        return ScriptAttempt.first(this, internals, sent)
-                .expectReply((_, reply) -> new ScriptProgress.Done(reply))
-                .finish();
+        return ScriptAttempt.first(this, internals, sent).expectReply((_, reply) -> new ScriptProgress.Done(reply));
     }
 
     /**
@@ -149,9 +152,8 @@ public final class ScriptExecutor implements AutoCloseable {
             boolean withdrawn = sent.guard().withdraw();
             if (RedissonErrors.isMissingAnswer(e)) {
                 sent.onMissingAnswer().run();
-            } else if (RedissonErrors.isFromReplica(e) && hasReconnected.trySetFor(RECONNECT_INTERVAL)) {
-                // waits, because the next request would take a connection before it is closed
-                tryOnConnections(sent.request(), BrokenConnections::closeIdle, deadline);
+            } else if (RedissonErrors.isFromReplica(e)) {
+                reconnect(sent.request());
             }
             if (!withdrawn || e.outcome() != Outcome.UNKNOWN) {
                 throw e;
@@ -159,6 +161,13 @@ public final class ScriptExecutor implements AutoCloseable {
             throw threads.isClosed()
                     ? RedissonErrors.closedBeforeSending(serverName, e)
                     : RedissonErrors.notSent(serverName, e);
+        }
+    }
+
+    /** Closes the idle connections to the master of a request. Waits, because the next request would take one before it is closed. */
+    void reconnect(ScriptRequest request) {
+        if (hasReconnected.trySetFor(RECONNECT_INTERVAL)) {
+            tryOnConnections(request, BrokenConnections::closeIdle, request.deadline());
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.execution;
 
+import io.polylock.LockBackendException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -15,6 +16,13 @@ sealed interface ScriptProgress {
      * @param next waits for the answer until the deadline of the request and handles it; throws if the request has failed
      */
     record Waiting(CompletableFuture<?> answer, Supplier<ScriptProgress> next) implements ScriptProgress {}
+
+    /** A request that was not sent. */
+    static Waiting failing(LockBackendException refusal) {
+        return new Waiting(CompletableFuture.completedFuture(refusal), () -> {
+            throw refusal;
+        });
+    }
 
     /** Takes all remaining steps, and returns the reply. */
     default Object finish() {

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  */
 public final class ScriptQueues {
 
-    /** Each kind has its own queue, so that a holder waits for no acquire request, and a release for no replica. */
+    /** Each kind has its own queue, so that a holder waits for no acquire request. */
     public enum Kind {
         ACQUIRE,
         HAND_OVER,
@@ -54,7 +54,7 @@ public final class ScriptQueues {
 
     private final RedissonInternals internals;
     private final ScriptExecutor executor;
-    private final ReplicaAcknowledgement acknowledgement;
+    private final CheckedRequests checked;
     private final BackendThreads threads;
 
     private final Map<String, Master> byAddress = new ConcurrentHashMap<>();
@@ -73,13 +73,10 @@ public final class ScriptQueues {
     }
 
     public ScriptQueues(
-            RedissonInternals internals,
-            ScriptExecutor executor,
-            ReplicaAcknowledgement acknowledgement,
-            BackendThreads threads) {
+            RedissonInternals internals, ScriptExecutor executor, CheckedRequests checked, BackendThreads threads) {
         this.internals = internals;
         this.executor = executor;
-        this.acknowledgement = acknowledgement;
+        this.checked = checked;
         this.threads = threads;
     }
 
@@ -93,9 +90,8 @@ public final class ScriptQueues {
         try {
             return master.queue(kind).call(() -> built, deadline, alone -> {
                 if (mayRunAlone) {
-                    alone.answered(acknowledgement
-                            .send(new ScriptRequest(built, deadline))
-                            .finish());
+                    alone.answered(
+                            checked.send(new ScriptRequest(built, deadline)).finish());
                 }
             });
         } finally {
@@ -138,7 +134,7 @@ public final class ScriptQueues {
                 .withSenders(threads.pool(SENDER), MOST_SENDERS);
         Repetitions repetitions = new Repetitions(internals, threads);
         Consumer<List<BatchedRequest<Supplier<ScriptCall>, Object>>> runBatch =
-                batch -> new QueuedBatch(executor, acknowledgement, repetitions).run(batch);
+                batch -> new QueuedBatch(executor, checked, repetitions).run(batch);
         Master master = new Master(new EnumMap<>(Kind.class), new AtomicInteger());
         for (Kind kind : Kind.values()) {
             int most = kind == Kind.ACQUIRE ? AcquireLimiter.unreserved(connections) : connections;

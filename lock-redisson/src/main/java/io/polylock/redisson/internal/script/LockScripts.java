@@ -6,6 +6,7 @@ import static io.polylock.redissupport.internal.LuaScript.block;
 import io.polylock.redissupport.internal.LuaReplies;
 import io.polylock.redissupport.internal.LuaScript;
 import io.polylock.redissupport.internal.ScanPage;
+import io.polylock.redissupport.internal.master.Restorer;
 
 /**
  * The Lua scripts, one for each operation. The directory {@code lua} of this module shows each of them whole.
@@ -59,9 +60,8 @@ public final class LockScripts {
                     "write_nothing()",
                     "return is_group and NO_TIME or holder_reply()"),
             LuaBlocks.NEXT_TOKEN,
-            LuaBlocks.COUNT_REPLICAS,
             LuaBlocks.GRANT,
-            "return with_replicas(token_text)\n");
+            "return token_text\n");
 
     static final LuaScript HAND_OVER = LuaScript.of(
             """
@@ -86,13 +86,12 @@ public final class LockScripts {
             redis.call('hdel', lock_key, 'polylock\\3') -- fails now if HDEL is not permitted: the giver is deleted after the grant
             """,
             LuaBlocks.NEXT_TOKEN,
-            LuaBlocks.COUNT_REPLICAS,
             LuaBlocks.GRANT,
             """
             if given then
               redis.call('hdel', lock_key, giver)
             end
-            return with_replicas(token_text)
+            return token_text
             """);
 
     static final LuaScript RENEW = LuaScript.of(
@@ -118,46 +117,69 @@ public final class LockScripts {
             write_nothing()
             return is_own and TAKEN_BY_READ_WRITE_LOCK or kind == 'none' and ABSENT or OTHER_OWNER
             """)),
-            LuaBlocks.COUNT_REPLICAS,
             LuaBlocks.EXTEND_COMPANIONS,
             """
-            -- Never shortens an expiry. Always writes if replicas are counted, because they acknowledge only what was written.
+            -- Never shortens an expiry. Always writes, because replicas acknowledge only what was written.
             local ttl_number = tonumber(ttl)
             for i = 1, #KEYS, 2 do
               local lock_key = KEYS[i]
               local left = redis.call('pttl', lock_key)
-              if left < ttl_number or replicas then
-                redis.call('pexpire', lock_key, left > ttl_number and string.format('%.0f', left) or ttl)
-              end
+              redis.call('pexpire', lock_key, left > ttl_number and string.format('%.0f', left) or ttl)
             end
-            return with_replicas(HELD)
+            return HELD
             """);
 
-    public static final LuaScript RELEASE = LuaScript.of(
-            """
+    public static final LuaScript RELEASE =
+            LuaScript.of("""
             -- Releases a lock. Returns HELD plus the number of receivers of the signal, or another of the codes below.
             local lock_key, companion_key = KEYS[1], KEYS[2]
             local owner, publish, channel, retention = ARGV[1], ARGV[2], ARGV[3], tonumber(ARGV[4])
-            """,
-            RELEASE_REPLIES,
-            """
+            """, RELEASE_REPLIES, """
             local freed = redis.pcall('hdel', lock_key, owner) -- Redis deletes a hash with its last field
             if type(freed) == 'table' and not string.find(freed.err, 'WRONGTYPE', 1, true) then
               return freed
             end
-            """,
-            LuaBlocks.COUNT_REPLICAS,
-            """
+            """, """
             if freed ~= 1 then
-              return with_replicas(freed == 0 and redis.call('exists', lock_key) == 0 and ABSENT or OTHER_OWNER)
+              return freed == 0 and redis.call('exists', lock_key) == 0 and ABSENT or OTHER_OWNER
             end
-            """,
-            LuaBlocks.SHORTEN_COMPANION,
-            LuaBlocks.SIGNAL,
-            """
+            """, LuaBlocks.SHORTEN_COMPANION, LuaBlocks.SIGNAL, """
             local receivers = signal(publish, channel)
-            return with_replicas(type(receivers) == 'table' and HELD_UNSIGNALLED or HELD + receivers)
+            return type(receivers) == 'table' and HELD_UNSIGNALLED or HELD + receivers
             """);
+
+    static final LuaScript RESTORE = LuaScript.of(
+            """
+            -- Writes back a lease that the server may have forgotten, with its token and its remaining time.
+            local lock_key, companion_key = KEYS[1], KEYS[2]
+            local owner, ttl, token_text, retention, label = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
+            """,
+            LuaBlocks.KIND,
+            LuaBlocks.IS_HELD_BY,
+            LuaBlocks.WRITE_NOTHING,
+            LuaBlocks.COMPANION,
+            LuaBlocks.HOLDER,
+            Restorer.REQUIRE_NO_LATER_GRANT,
+            """
+            write_nothing() -- after this first write, a full server accepts the others
+            local again = field == owner
+            if field and not again then
+              redis.call('hdel', lock_key, field)
+            end
+            local time = redis.call('time')
+            local left = string.format('%.0f', math.max(ttl, again and redis.call('pttl', lock_key) or 0))
+            local keep = string.format('%.0f', math.max(left, math.ceil((token - time[1] * 1000000 - time[2]) / 1000)) + retention)
+            """,
+            LuaBlocks.GRANT,
+            "return RESTORED\n");
+
+    /** Fails unless the server accepts writes. */
+    static final String WRITE_TO_FIRST_KEY =
+            "local lock_key = KEYS[1]\n" + LuaBlocks.WRITE_NOTHING + "write_nothing()\n";
+
+    static final LuaScript NOTHING = LuaScript.of("""
+            -- Changes nothing, and fails unless the server accepts writes. A holder sends it to find out who the master is.
+            """, WRITE_TO_FIRST_KEY, "return 0\n");
 
     private static final String FIND_HOLDER = String.join(
             "\n", LuaBlocks.GROUP_SUFFIX, LuaBlocks.WRITE_NOTHING, LuaBlocks.COMPANION, LuaBlocks.KIND, """

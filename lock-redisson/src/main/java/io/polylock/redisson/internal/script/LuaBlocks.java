@@ -4,12 +4,6 @@ package io.polylock.redisson.internal.script;
 /** The complete functions and blocks that several scripts share. Each uses the names that its script has given to keys and arguments. */
 final class LuaBlocks {
 
-    /** The last argument of a script that is to count the replicas. */
-    static final String WITH_REPLICAS = "with replicas";
-
-    /** In place of {@link #WITH_REPLICAS}: the script only checks that the server is no writable replica. */
-    static final String ON_MASTER = "on master";
-
     static final String KIND = "local kind = redis.call('type', lock_key).ok\n";
 
     /** Needs {@link #KIND}. */
@@ -110,28 +104,16 @@ final class LuaBlocks {
             end
             """;
 
-    /** A grant or renewal runs this before its first write. */
-    static final String COUNT_REPLICAS =
-            """
-            -- An optional last argument makes the script refuse a writable replica. It can also turn the reply into
-            -- {answer, number of replicas}, where -1 means that the server does not permit INFO.
-            local check, replicas = ARGV[#ARGV], false
-            if check == 'WITH_REPLICAS' or check == 'ON_MASTER' then
-              local facts = redis.pcall('info', 'replication')
-              facts = type(facts) == 'string' and facts or ''
-              if string.find(facts, 'slave_read_only:0', 1, true) then
-                return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
-              end
-              replicas = check == 'WITH_REPLICAS' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
-              -- A replica that has acknowledged nothing may still be copying or loading the data, and then cannot answer WAIT.
-              for _ in string.gmatch(replicas and facts or '', ',offset=0,') do
-                replicas = replicas - 1
-              end
+    /** Needs {@link #IS_HELD_BY} and {@code owner}. Sets {@code field} and {@code holder} as {@link Restorer} needs it. */
+    static final String HOLDER = """
+            -- The only field of the lock. It is empty for another object, and for a user who may not read it.
+            local field = is_held_by(owner) and owner
+            if not field and kind ~= 'none' then
+              local fields = redis.pcall('hkeys', lock_key)
+              field = #fields == 1 and fields[1] or ''
             end
-            local function with_replicas(answer)
-              return replicas and {answer, replicas} or answer
-            end
-            """.replace("WITH_REPLICAS", WITH_REPLICAS).replace("ON_MASTER", ON_MASTER);
+            local holder = field and string.sub(field, 1, 8)
+            """;
 
     static final String EXTEND_COMPANIONS = """
             -- Each companion must outlast its lease by the retention. It gets a little more, which saves most renewals this write.

@@ -6,6 +6,7 @@ import static io.polylock.redissupport.internal.LuaScript.block;
 import io.polylock.redissupport.internal.LuaReplies;
 import io.polylock.redissupport.internal.LuaScript;
 import io.polylock.redissupport.internal.ReaderGroups;
+import io.polylock.redissupport.internal.master.Restorer;
 
 /**
  * The Lua scripts for readers. The rules of {@link LockScripts} apply. A group is the only field of the lock, so that an {@code RLock}
@@ -60,14 +61,13 @@ public final class ReadScripts {
             """,
             block("if kind ~= 'none' and not group then", LuaBlocks.HOLDER_REPLY, "return contended(holder_reply())"),
             ReaderGroups.REQUIRE_ADMISSION,
-            LuaBlocks.COUNT_REPLICAS,
             ReaderGroups.GRANT,
             LuaBlocks.SIGNAL,
             """
             if starts or id ~= group then
               signal(publish, channel) -- the readers that wait in other processes can join a new group
             end
-            return with_replicas(string.format('%.0f', token))
+            return string.format('%.0f', token)
             """);
 
     static final LuaScript RENEW = LuaScript.of(
@@ -85,7 +85,6 @@ public final class ReadScripts {
               return kind == 'none' and ABSENT or OTHER_OWNER
             end
             """,
-            LuaBlocks.COUNT_REPLICAS,
             LuaBlocks.EXTEND_COMPANIONS,
             """
             local function replace(value, expiry)
@@ -98,7 +97,7 @@ public final class ReadScripts {
             end
             """,
             ReaderGroups.RENEW,
-            "return with_replicas(HELD)\n");
+            "return HELD\n");
 
     public static final LuaScript RELEASE = LuaScript.of(
             """
@@ -111,11 +110,10 @@ public final class ReadScripts {
             GROUP,
             STORE,
             ReaderGroups.MEMBERS,
-            LuaBlocks.COUNT_REPLICAS,
             """
             if not own then
               write_nothing()
-              return with_replicas(kind == 'none' and ABSENT or OTHER_OWNER)
+              return kind == 'none' and ABSENT or OTHER_OWNER
             end
             local others_remain = #others > 0
             if others_remain then
@@ -129,10 +127,31 @@ public final class ReadScripts {
             LuaBlocks.SIGNAL,
             """
             if others_remain then
-              return with_replicas(HELD)
+              return HELD
             end
-            return with_replicas(type(signal(publish, channel)) == 'table' and HELD_UNSIGNALLED or GROUP_ENDED)
+            return type(signal(publish, channel)) == 'table' and HELD_UNSIGNALLED or GROUP_ENDED
             """);
+
+    static final LuaScript RESTORE = LuaScript.of(
+            """
+            -- Writes back a reader that the server may have forgotten.
+            local lock_key, companion_key = KEYS[1], KEYS[2]
+            local owner, ttl, token_text, retention = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+            """,
+            GROUP,
+            STORE,
+            LuaBlocks.IS_HELD_BY,
+            LuaBlocks.COMPANION,
+            LuaBlocks.HOLDER,
+            Restorer.REQUIRE_NO_LATER_GRANT,
+            """
+            write_nothing() -- after this first write, a full server accepts the others
+            if field and not (is_same_grant and group) then
+              redis.call('hdel', lock_key, field)
+            end
+            """,
+            ReaderGroups.RESTORE,
+            "return RESTORED\n");
 
     static final LuaScript HOLD_BACK = LuaScript.of(
             """

@@ -5,13 +5,18 @@ import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.client.ScriptCall;
 import io.polylock.redissupport.internal.LuaScript;
 import io.polylock.redissupport.internal.SharedRenewals;
+import io.polylock.redissupport.internal.Slots;
+import io.polylock.redissupport.internal.master.LeaseStep;
+import io.polylock.redissupport.internal.master.MasterCheck;
+import io.polylock.redissupport.internal.master.RememberedLease;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.support.Retention;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Builds the {@link ScriptCall} of each operation: its keys and its arguments, with durations in milliseconds. */
 public final class ScriptCalls {
@@ -19,38 +24,51 @@ public final class ScriptCalls {
     private static final LuaScript PROBE = LuaScript.of(SharedRenewals.PROBE);
 
     private final RedissonInternals internals;
-    private final List<String> countReplicas;
-    private final List<String> countReplicasAtRelease;
     private final Retention retention;
     private final String retentionMillis;
-    private volatile boolean isOnMaster;
+    private final Map<String, LuaScript> checkedByDigest = new ConcurrentHashMap<>();
 
     public ScriptCalls(RedissonInternals internals, Retention retention) {
         this.retention = retention;
         this.retentionMillis = Long.toString(retention.duration().toMillis());
         this.internals = internals;
-        this.countReplicas = internals.checksReplicas() ? List.of(LuaBlocks.WITH_REPLICAS) : List.of();
-        this.countReplicasAtRelease = internals.checksSentinels() ? List.of(LuaBlocks.WITH_REPLICAS) : List.of();
     }
 
     public ScriptCall acquire(LockRequest request) {
-        return request.isRead()
-                ? signallingRead(ReadScripts.ACQUIRE, request, checksOfAcquire())
-                : call(LockScripts.ACQUIRE, request.name(), concat(grantArguments(request), checksOfAcquire()));
-    }
-
-    /** To be called when the server has answered an acquire request. */
-    public void masterConfirmed() {
-        isOnMaster = true;
-    }
-
-    private List<String> checksOfAcquire() {
-        return countReplicas.isEmpty() && !isOnMaster ? List.of(LuaBlocks.ON_MASTER) : countReplicas;
+        ScriptCall call = request.isRead()
+                ? signallingRead(ReadScripts.ACQUIRE, request)
+                : call(LockScripts.ACQUIRE, request.name(), grantArguments(request));
+        return call.as(new LeaseStep.Acquire(request));
     }
 
     public ScriptCall handOver(OwnerToken giver, LockRequest heir) {
-        List<String> arguments = concat(grantArguments(heir), List.of(ownerField(giver)));
-        return call(LockScripts.HAND_OVER, heir.name(), concat(arguments, countReplicas));
+        return call(LockScripts.HAND_OVER, heir.name(), concat(grantArguments(heir), List.of(ownerField(giver))))
+                .as(new LeaseStep.HandOver(giver, heir));
+    }
+
+    public ScriptCall restore(RememberedLease lease) {
+        LockRequest request = lease.request();
+        String owner = request.isRead() ? request.owner().value() : ownerField(request.owner());
+        return call(
+                request.isRead() ? ReadScripts.RESTORE : LockScripts.RESTORE,
+                request.name(),
+                List.of(owner, Long.toString(lease.ttlMillis()), lease.token(), retentionMillis, request.label()));
+    }
+
+    /** Reaches the master of a key by an unused key of its slot, which no migration can move. */
+    public static ScriptCall nothing(String key) {
+        return new ScriptCall(LockScripts.NOTHING, List.of(RedissonKeys.unusedKey(Slots.of(key))), List.of());
+    }
+
+    /** The same call within a {@link MasterCheck} with these arguments, unless they are empty. */
+    public ScriptCall checked(ScriptCall call, List<String> check) {
+        if (check.isEmpty()) {
+            return call;
+        }
+        LuaScript script = checkedByDigest.computeIfAbsent(
+                call.script().digest(),
+                _ -> LuaScript.of(MasterCheck.around(call.script().text(), LockScripts.WRITE_TO_FIRST_KEY)));
+        return new ScriptCall(script, call.keys(), concat(call.arguments(), check), call.step());
     }
 
     public ScriptCall probe(List<LockRequest> locks) {
@@ -67,18 +85,22 @@ public final class ScriptCalls {
             keys.addAll(List.of(key, RedissonKeys.companion(key)));
             arguments.add(lease.isRead() ? lease.owner().value() : ownerField(lease.owner()));
         }
-        arguments.addAll(concat(List.of(ttlMillis(leases.getFirst()), retentionMillis), countReplicas));
-        return new ScriptCall(leases.getFirst().isRead() ? ReadScripts.RENEW : LockScripts.RENEW, keys, arguments);
+        arguments.addAll(List.of(ttlMillis(leases.getFirst()), retentionMillis));
+        return new ScriptCall(
+                leases.getFirst().isRead() ? ReadScripts.RENEW : LockScripts.RENEW,
+                keys,
+                arguments,
+                new LeaseStep.Renew(leases));
     }
 
     public ScriptCall release(LockRequest request) {
         if (request.isRead()) {
-            return signallingRead(ReadScripts.RELEASE, request, countReplicasAtRelease);
+            return signallingRead(ReadScripts.RELEASE, request).as(new LeaseStep.Release(request));
         }
         String key = internals.key(request.name());
         List<String> arguments =
                 List.of(ownerField(request.owner()), publishCommand(key), RedissonKeys.channel(key), retentionMillis);
-        return call(LockScripts.RELEASE, key, concat(arguments, countReplicasAtRelease));
+        return call(LockScripts.RELEASE, key, arguments).as(new LeaseStep.Release(request));
     }
 
     public ScriptCall holdBackReaders(LockRequest request) {
@@ -86,7 +108,7 @@ public final class ScriptCalls {
                 ReadScripts.HOLD_BACK, request.name(), List.of(request.owner().value(), ttlMillis(request)));
     }
 
-    private ScriptCall signallingRead(LuaScript script, LockRequest request, List<String> count) {
+    private ScriptCall signallingRead(LuaScript script, LockRequest request) {
         String key = internals.key(request.name());
         List<String> arguments = List.of(
                 request.owner().value(),
@@ -94,7 +116,7 @@ public final class ScriptCalls {
                 retentionMillis,
                 publishCommand(key),
                 RedissonKeys.channel(key));
-        return call(script, key, concat(arguments, count));
+        return call(script, key, arguments);
     }
 
     public static ScriptCall inspect(String lockKey) {
@@ -159,9 +181,10 @@ public final class ScriptCalls {
     }
 
     private static List<String> concat(List<String> first, List<String> second) {
-        return second.isEmpty()
-                ? first
-                : Stream.concat(first.stream(), second.stream()).toList();
+        List<String> all = new ArrayList<>(first.size() + second.size());
+        all.addAll(first);
+        all.addAll(second);
+        return all;
     }
 
     private static String ttlMillis(LockRequest request) {

@@ -181,7 +181,7 @@ public abstract class StoreFaultRules extends RuleGroup {
     @ManagerRule
     @BreaksStore
     @DisplayName(
-            "STO-3 MUST report a lease as lost after the store restarted without data, and MUST NOT restore it; fencing tokens still increase")
+            "STO-3 MUST report a lease as lost after the store restarted without data, unless the backend has written it back, and MUST NOT restore it after another grant; fencing tokens still increase")
     void sto3_aRestartWithoutDataIsALoss() throws Exception {
         LockBackend other = environment().backend();
         Lease lease = renewedLease(environment().newLockName());

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redissupport.internal.master;
+
+import io.polylock.engine.internal.support.ExpiringFlag;
+import io.polylock.spi.LockClock;
+import java.time.Duration;
+
+/**
+ * The number of replicas that must have a write of one master. It rises with the replicas that keep up, and falls only when the
+ * {@link Arbiter} has confirmed the master. Thread-safe.
+ */
+public final class Replicas {
+
+    /** After a replica has missed a WAIT, the number does not rise for this time, so that one that lags stalls few requests. */
+    private static final Duration PROBATION = Duration.ofSeconds(10);
+
+    private final ExpiringFlag probation;
+    private final ExpiringFlag refusesWait;
+    private final ExpiringFlag lackedLease;
+    private volatile boolean permitsWait;
+    private volatile int inSync;
+    private volatile int required;
+
+    Replicas(LockClock clock) {
+        this.probation = new ExpiringFlag(clock);
+        this.refusesWait = new ExpiringFlag(clock);
+        this.lackedLease = new ExpiringFlag(clock);
+    }
+
+    /** Records how many replicas keep up. */
+    public synchronized void see(int count) {
+        inSync = count;
+        if (!probation.isSet()) {
+            required = Math.max(required, count);
+        }
+    }
+
+    /** The argument of WAIT, or 0 if no WAIT is to be sent. */
+    public int toAwait() {
+        int available = available();
+        return available == 0 || refusesWait.isSet() ? 0 : available;
+    }
+
+    /** Returns whether the server is known to answer WAIT. Until then, a WAIT must not share a packet: a proxy may close the connection. */
+    public boolean permitsWait() {
+        return permitsWait;
+    }
+
+    public void waitPermitted() {
+        permitsWait = true;
+    }
+
+    /** Leases go on with the count of INFO, and WAIT is tried again later. */
+    void waitRefused() {
+        permitsWait = false;
+        refusesWait.setFor(Master.RECENT);
+    }
+
+    int required() {
+        return required;
+    }
+
+    int available() {
+        return Math.min(required, inSync);
+    }
+
+    synchronized void lowerTo(int acknowledged) {
+        if (acknowledged < inSync) {
+            probation.setFor(PROBATION);
+        }
+        required = Math.min(required, acknowledged);
+        lackedLease.setFor(Master.RECENT);
+    }
+
+    /** Records that a grant or a renewal counts. */
+    void leaseCounted() {
+        if (toAwait() == 0) {
+            lackedLease.setFor(Master.RECENT);
+        }
+    }
+
+    /** Returns whether a lease has recently counted although a replica may not have it. */
+    boolean mayLackLeases() {
+        return lackedLease.isSet();
+    }
+}

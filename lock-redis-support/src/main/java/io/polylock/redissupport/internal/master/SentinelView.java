@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redissupport.internal.master;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What one sentinel says about the master.
+ *
+ * @param fields its answer to {@code SENTINEL MASTER}
+ * @param reachesQuorum false if it has answered {@code SENTINEL CKQUORUM} with NOQUORUM
+ */
+public record SentinelView(Map<String, String> fields, boolean reachesQuorum) {
+
+    /**
+     * Returns whether most of the sentinels that were asked reach the master, and none is replacing it or knows a successor. If they are
+     * no majority of all sentinels, one of them must reach such a majority.
+     */
+    public static boolean confirm(Master master, List<SentinelView> views, int asked) {
+        List<SentinelView> backers =
+                views.stream().filter(view -> view.reaches(master)).toList();
+        long epoch = backers.stream()
+                .mapToLong(view -> view.number("config-epoch"))
+                .max()
+                .orElse(0);
+        long all = views.stream()
+                .mapToLong(view -> view.number("num-other-sentinels") + 1)
+                .max()
+                .orElse(asked);
+        return backers.size() > Math.min(asked, all) / 2
+                && views.stream().noneMatch(view -> view.objectsIn(epoch))
+                && (backers.size() > all / 2 || backers.stream().anyMatch(SentinelView::reachesQuorum));
+    }
+
+    private boolean reaches(Master master) {
+        return (master.isAnonymous() || master.process().equals(fields.get("runid")))
+                && !has("s_down")
+                && !has("disconnected");
+    }
+
+    /** A sentinel with an older configuration was cut off, and has no say. */
+    private boolean objectsIn(long epoch) {
+        long own = number("config-epoch");
+        return own > epoch || (own == epoch && (has("o_down") || has("failover_in_progress")));
+    }
+
+    private boolean has(String flag) {
+        return fields.getOrDefault("flags", "").contains(flag);
+    }
+
+    private long number(String name) {
+        String digits = fields.getOrDefault(name, "");
+        return digits.matches("[0-9]{1,18}") ? Long.parseLong(digits) : 0;
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redissupport.internal.master;
+
+import java.time.Duration;
+import java.util.regex.Pattern;
+
+/**
+ * What a server says about itself.
+ *
+ * @param text the answer to {@code INFO}; empty if the server does not permit that
+ */
+public record ServerFacts(String text) {
+
+    /** A replica that has acknowledged nothing may still be loading the data. The lag is in seconds. */
+    private static final Pattern IN_SYNC = Pattern.compile("state=online,offset=[1-9][0-9]*,lag=[012]\\b");
+
+    private static final Pattern DATABASE = Pattern.compile("keys=([0-9]{1,15}),expires=([0-9]{1,15})");
+
+    /** The replication id, which changes with each restart and each promotion. Empty if the server does not show it. */
+    public String id() {
+        return field("master_replid");
+    }
+
+    /** The id of the master whose data this one has continued. Empty if there is none. */
+    String formerId() {
+        String id = field("master_replid2");
+        return id.matches("0*") ? "" : id;
+    }
+
+    String process() {
+        return field("run_id");
+    }
+
+    /** Up to a second more or less than the true time. */
+    Duration uptime() {
+        return Duration.ofSeconds(number("uptime_in_seconds"));
+    }
+
+    boolean isClusterNode() {
+        return number("cluster_enabled") == 1;
+    }
+
+    /** A master keeps its backlog for an hour after its last replica has left, and a promoted replica begins with one. */
+    boolean hasHadReplica() {
+        return number("repl_backlog_active") == 1;
+    }
+
+    int replicasInSync() {
+        return (int) IN_SYNC.matcher(text).results().count();
+    }
+
+    /** Returns whether fewer than 5 % of the keys have a TTL. */
+    boolean hasFewExpiringKeys() {
+        long surplus = DATABASE.matcher(text)
+                .results()
+                .mapToLong(database -> 20 * Long.parseLong(database.group(2)) - Long.parseLong(database.group(1)))
+                .sum();
+        return surplus < 0;
+    }
+
+    long number(String name) {
+        String digits = field(name);
+        return digits.matches("[0-9]{1,18}") ? Long.parseLong(digits) : 0;
+    }
+
+    String field(String name) {
+        int start = text.indexOf("\n" + name + ":");
+        if (start < 0) {
+            return "";
+        }
+        int end = text.indexOf('\n', start + 1);
+        return text.substring(start + name.length() + 2, end < 0 ? text.length() : end)
+                .strip();
+    }
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redisson.internal.client;
+
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.engine.internal.support.Futures;
+import io.polylock.redissupport.internal.ReplyValues;
+import io.polylock.redissupport.internal.master.SentinelView;
+import io.polylock.redissupport.internal.master.ServerFacts;
+import java.net.InetSocketAddress;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.redisson.Redisson;
+import org.redisson.api.NodeType;
+import org.redisson.api.RedissonClient;
+import org.redisson.client.RedisClient;
+import org.redisson.client.RedisConnection;
+import org.redisson.client.codec.StringCodec;
+import org.redisson.client.protocol.RedisCommand;
+import org.redisson.client.protocol.RedisCommands;
+import org.redisson.config.SentinelServersConfig;
+import org.redisson.connection.ConnectionManager;
+import org.redisson.connection.MasterSlaveEntry;
+import org.redisson.connection.SentinelConnectionManager;
+import org.redisson.misc.RedisURI;
+
+/** Asks the sentinels, the masters of the cluster or a new connection of a connected client about a master. Thread-safe. */
+public final class TopologyQueries {
+
+    private static final RedisCommand<Object> INFO = new RedisCommand<>("INFO", "replication");
+    private static final RedisCommand<Object> NODES = new RedisCommand<>("CLUSTER", "NODES");
+    private static final RedisCommand<Object> CKQUORUM = new RedisCommand<>("SENTINEL", "CKQUORUM");
+
+    private final Redisson client;
+
+    /** The answer of a sentinel, with the address that it has after the resolution of its name. */
+    public record SentinelAnswer(InetSocketAddress sentinel, SentinelView view) {}
+
+    /**
+     * The answers of a master of a cluster.
+     *
+     * @param id its replication id, or an empty text
+     * @param nodes its answer to {@code CLUSTER NODES}
+     */
+    public record NodeAnswer(String address, String id, String nodes) {}
+
+    public TopologyQueries(RedissonClient client) {
+        this.client = (Redisson) client;
+    }
+
+    /** Includes the configured sentinels, because Redisson forgets those that another sentinel cannot reach. */
+    public List<CompletableFuture<SentinelAnswer>> askSentinels() {
+        SentinelServersConfig config = client.getConfig().useSentinelServers();
+        Set<RedisURI> addresses = new LinkedHashSet<>();
+        ((SentinelConnectionManager) manager())
+                .getSentinels()
+                .forEach(known -> addresses.add(known.getConfig().getAddress()));
+        for (String configured : config.getSentinelAddresses()) {
+            RedisURI address = new RedisURI(configured); // toURI applies the client's NAT mapper
+            addresses.add(manager()
+                    .getServiceManager()
+                    .toURI(address.getScheme(), address.getHost(), Integer.toString(address.getPort())));
+        }
+        return addresses.stream()
+                .map(address -> onNewConnection(
+                        NodeType.SENTINEL, address, connection -> view(connection, config.getMasterName())))
+                .toList();
+    }
+
+    private static CompletionStage<SentinelAnswer> view(RedisConnection sentinel, String service) {
+        CompletionStage<Map<String, String>> fields =
+                sentinel.async(StringCodec.INSTANCE, RedisCommands.SENTINEL_MASTER, service);
+        CompletionStage<Boolean> reachesQuorum = sentinel.async(StringCodec.INSTANCE, CKQUORUM, service)
+                .handle((_, failure) -> failure == null
+                        || RedissonErrors.of("a sentinel", failure).outcome() == Outcome.REFUSED);
+        return fields.thenCombine(
+                reachesQuorum,
+                (all, reaches) ->
+                        new SentinelAnswer(sentinel.getRedisClient().getAddr(), new SentinelView(all, reaches)));
+    }
+
+    public List<CompletableFuture<NodeAnswer>> askMastersOfCluster() {
+        return manager().getEntrySet().stream()
+                .map(master -> Futures.started(() -> ask(master)))
+                .toList();
+    }
+
+    private CompletionStage<NodeAnswer> ask(MasterSlaveEntry master) {
+        String address = master.getClient().getAddr().toString();
+        CompletionStage<Object> info = client.getCommandExecutor().writeAsync(master, StringCodec.INSTANCE, INFO);
+        CompletionStage<Object> nodes = client.getCommandExecutor().writeAsync(master, StringCodec.INSTANCE, NODES);
+        return info.exceptionally(_ -> "")
+                .thenCombine(
+                        nodes,
+                        (facts, all) -> new NodeAnswer(
+                                address, new ServerFacts(ReplyValues.text(facts)).id(), ReplyValues.text(all)));
+    }
+
+    /** The answer to {@code INFO replication} on a new connection to the only master. Its name is resolved again. */
+    public CompletableFuture<String> askAddress() {
+        RedisURI address = client.getConfig().isSingleConfig()
+                ? new RedisURI(client.getConfig().useSingleServer().getAddress())
+                : manager().getEntry(0).getClient().getConfig().getAddress();
+        return onNewConnection(
+                NodeType.MASTER,
+                address,
+                connection -> connection.async(StringCodec.INSTANCE, INFO).thenApply(ReplyValues::text));
+    }
+
+    private <T> CompletableFuture<T> onNewConnection(
+            NodeType type, RedisURI address, Function<RedisConnection, CompletionStage<T>> question) {
+        return Futures.started(() -> {
+            RedisClient server = manager().createClient(type, address, null);
+            // the application's connection listeners must not take these connections for changes of the topology
+            server.getConfig().setConnectedListener(_ -> {}).setDisconnectedListener(_ -> {});
+            return server.connectAsync().thenCompose(question).whenComplete((_, _) -> {
+                var _ = server.shutdownAsync();
+            });
+        });
+    }
+
+    private ConnectionManager manager() {
+        return client.getCommandExecutor().getConnectionManager();
+    }
+}
