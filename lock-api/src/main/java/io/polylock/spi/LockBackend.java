@@ -7,7 +7,8 @@ import java.util.Optional;
 
 /**
  * A client of one store. Each operation changes one expiring record in one atomic step, which may be a read followed by
- * a conditional write. A backend does not wait, repeat requests, remember owners or measure validity, because the manager does that. All
+ * a conditional write. A backend does not wait, repeat requests or measure validity, because the manager does that, and it remembers a lease
+ * only to write it back to a restarted store (STO-3). All
  * implementations MUST be thread-safe.
  *
  * <p>Each operation throws {@link LockBackendException} if it has no answer within {@link LockRequest#answerWithin()}.

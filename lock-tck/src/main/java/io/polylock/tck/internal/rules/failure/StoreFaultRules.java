@@ -191,6 +191,12 @@ public abstract class StoreFaultRules extends RuleGroup {
         faults().restartEmpty();
         environment().awaitAnswer(other);
 
+        if (!environment().isFree(other, lease.lockName())) { // the backend has written the lease back before another owner came
+            var _ = lease.release();
+            time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment().isFree(other, lease.lockName()));
+            var _ = acquireAsSuccessor(other, lease);
+            return;
+        }
         time().elapse(time().renewedTtl().dividedBy(2)); // enough time for a renewal, which must not restore the lock
         boolean _ = time().within(time().renewedTtl(), () -> !lease.isHeld()); // the renewal may be late
         LockRequest successor = acquireAsSuccessor(other, lease);
