@@ -68,6 +68,11 @@ public final class MasterCheck {
                 RUN);
     }
 
+    /** The arguments with which a master only reports its facts. It keeps the script in its cache. */
+    public static List<String> onlyFacts() {
+        return withFacts(NO_MASTER);
+    }
+
     static List<String> expecting(String id) {
         return List.of(id, "id");
     }

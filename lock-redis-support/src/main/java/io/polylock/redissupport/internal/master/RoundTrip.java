@@ -92,7 +92,7 @@ public final class RoundTrip {
                 || master.confirmations.isInDoubt()
                 || grantsNothing(master, step).isPresent()
                 || isLeft(master, step)) {
-            return MasterCheck.withFacts(MasterCheck.NO_MASTER);
+            return MasterCheck.onlyFacts();
         }
         if (step instanceof LeaseStep.Watch
                 || (step.takesFreeLock() && master.eviction() == Eviction.IMMINENT)
@@ -220,7 +220,10 @@ public final class RoundTrip {
                 master.forgetFacts();
                 requirePatience(wait.get());
             }
-            if (!master.confirmations.confirmedSince(startNanos, deadline)) {
+            // The scripts may have waited for a connection since the start, and an answer from that time is too old.
+            Duration oldest = wait.isPresent() ? wait.get().asked.within.plus(LEAST_PATIENCE) : LEAST_PATIENCE;
+            long now = address.masters.threads.clock().nanoTime();
+            if (!master.confirmations.confirmedSince(now - Math.min(now - startNanos, oldest.toNanos()), deadline)) {
                 throw address.unconfirmed(Outcome.UNKNOWN);
             }
             replicas.lowerTo(acknowledged);
