@@ -36,6 +36,9 @@ final class QuorumFixture implements FaultInjector, AutoCloseable {
     static final RedlockOptions OPTIONS =
             RedlockOptions.DEFAULTS.withMaxTtl(MAX_TTL).withMaxSkew(Duration.ofHours(1));
 
+    /** Only such a node counts at once after a restart. */
+    private static final RedisServerOptions DURABLE = RedisServerOptions.DEFAULTS.withConfigLine("appendfsync always");
+
     private static final Duration BOUND = Duration.ofSeconds(5);
 
     private final List<RedisServer> servers;
@@ -61,7 +64,7 @@ final class QuorumFixture implements FaultInjector, AutoCloseable {
         boolean started = false;
         try {
             for (int i = 0; i < count; i++) {
-                servers.add(RedisFaults.serverWith(RedisServerOptions.DEFAULTS));
+                servers.add(RedisFaults.serverWith(DURABLE));
             }
             QuorumFixture quorum = new QuorumFixture(List.copyOf(servers), nodeFault);
             vouch(servers);

@@ -23,11 +23,20 @@ public final class RedisQuorum implements LockServer {
      * @throws IllegalStateException if a server does not start
      */
     public static RedisQuorum start(int count) {
+        return start(count, RedisServerOptions.DEFAULTS);
+    }
+
+    /**
+     * Starts this number of servers with these options, which must require no login.
+     *
+     * @throws IllegalStateException if a server does not start
+     */
+    public static RedisQuorum start(int count, RedisServerOptions options) {
         List<RedisServer> servers = new ArrayList<>();
         boolean complete = false;
         try {
             while (servers.size() < count) {
-                servers.add(RedisServer.start());
+                servers.add(RedisServer.start(options));
             }
             complete = true;
             return new RedisQuorum(servers);

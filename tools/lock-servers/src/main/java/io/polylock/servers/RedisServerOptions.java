@@ -68,11 +68,13 @@ public record RedisServerOptions(
                 .withConfigLine("cluster-replica-validity-factor 10");
     }
 
-    /** Keeps all acknowledged data for {@link RedisServer#restart()}. */
+    /** Keeps all acknowledged data for {@link RedisServer#restart()}. Flushes nothing, unless a line sets {@code appendfsync}. */
     public RedisServerOptions withAppendOnlyFile() {
         // With the default, everysec, Redis may answer up to two seconds before it writes. Written data survives
         // SIGKILL without a flush.
-        return withConfigLine("appendonly yes").withConfigLine("appendfsync no");
+        List<String> lines =
+                Stream.concat(Stream.of("appendfsync no"), configLines.stream()).toList();
+        return new RedisServerOptions(password, lines, user, certificates).withConfigLine("appendonly yes");
     }
 
     /** Returns true if the process is a sentinel. */

@@ -103,13 +103,22 @@ final class Client implements AutoCloseable {
     }
 
     void startCounting(Counter counter) {
+        count(counter, STEP);
+    }
+
+    /** Updates the counter as often as the rest of the traffic uses a lock. */
+    void startCountingAtPace(Counter counter) {
+        count(counter, traffic.paced(STEP));
+    }
+
+    private void count(Counter counter, Duration interval) {
         repeat(
                 () -> {
                     Holding holding = acquire(lock("counter"), WAIT);
                     counter.increment(this);
                     holding.release();
                 },
-                STEP);
+                interval);
     }
 
     /** Takes one lock, so that the manager knows its primary. */

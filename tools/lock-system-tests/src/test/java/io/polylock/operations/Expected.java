@@ -8,19 +8,18 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The worst result that is right for a row. In every row, the fencing tokens of writers are in order, no undo is dropped, no reader or
- * writer starves, and the leases from before the procedure survive, except those of a client that is cut off. A reader may get a
- * smaller token than a grant that the store has forgotten.
+ * The worst result that is right for a row. In every row, no leases overlap, no update is lost, the fencing tokens of writers are in order,
+ * no undo is dropped, no reader or writer starves, and all leases survive, except those of a client that is cut off.
  *
- * @param forgotten what the store may forget
- * @param window for how long after the start of the procedure the store may forget it
+ * @param lostReleases for how long after the start of the procedure the store may forget releases. A reader may then join a group that has
+ *     ended, and get its token
  * @param longestWait the longest time for which a free lock is not granted
  * @param connectionsLeft the most connections that stay after all managers are closed
  * @param tries whether a call that tries a free lock may fail
  */
-record Expected(Forgotten forgotten, Duration window, Duration longestWait, int connectionsLeft, Tries tries) {
+record Expected(Duration lostReleases, Duration longestWait, int connectionsLeft, Tries tries) {
 
-    /** An asynchronous replica can also lack what was written just before the procedure. */
+    /** The release of a lease from just before the procedure falls into it. */
     private static final Duration LAG = Duration.ofSeconds(1);
 
     /** A little less than the three quarters of the default timeout that a quorum gives to its first step. */
@@ -32,82 +31,49 @@ record Expected(Forgotten forgotten, Duration window, Duration longestWait, int 
         MAY_TIME_OUT
     }
 
-    /** The writes that the store may lose although it has confirmed them. Each value includes those before it. */
-    enum Forgotten {
-        NOTHING,
-        RELEASES,
-        GRANTS,
-        /** Also everything that a client writes while it is cut off with the primary. */
-        GRANTS_AND_CUT_OFF_CLIENT
-    }
-
     /** Nothing goes wrong, and a free lock is granted within this time. */
     static Expected noHarm(int longestWaitSeconds) {
-        return new Expected(
-                Forgotten.NOTHING, Duration.ZERO, Duration.ofSeconds(longestWaitSeconds), 0, Tries.MAY_FAIL);
+        return new Expected(Duration.ZERO, Duration.ofSeconds(longestWaitSeconds), 0, Tries.MAY_FAIL);
     }
 
     /** The same, but with this result of the calls that try a free lock. */
     Expected with(Tries newTries) {
-        return new Expected(forgotten, window, longestWait, connectionsLeft, newTries);
+        return new Expected(lostReleases, longestWait, connectionsLeft, newTries);
     }
 
     /** The same, but the store may lose releases in the first seconds. */
     Expected losingReleases(int seconds) {
-        return new Expected(Forgotten.RELEASES, Duration.ofSeconds(seconds), longestWait, connectionsLeft, tries);
-    }
-
-    /** The same, but the store may lose grants and releases in the first seconds. */
-    Expected losingGrants(int seconds) {
-        return new Expected(Forgotten.GRANTS, Duration.ofSeconds(seconds), longestWait, connectionsLeft, tries);
-    }
-
-    /** The same, but the store may also lose all that the client which is cut off writes. */
-    Expected andAllOfTheCutOffClient() {
-        return new Expected(Forgotten.GRANTS_AND_CUT_OFF_CLIENT, window, longestWait, connectionsLeft, tries);
+        return new Expected(Duration.ofSeconds(seconds), longestWait, connectionsLeft, tries);
     }
 
     /** The same, but sessions may stay on a server whose commits never end. */
     Expected leavingConnections(int most) {
-        return new Expected(forgotten, window, longestWait, most, tries);
+        return new Expected(lostReleases, longestWait, most, tries);
     }
 
     /** Describes for the manual what can go wrong. */
     String harm() {
-        String first = " of the first " + window.toSeconds() + " s";
-        return switch (forgotten) {
-            case NOTHING -> "nothing";
-            case RELEASES -> "releases" + first;
-            case GRANTS -> "**grants**" + first;
-            case GRANTS_AND_CUT_OFF_CLIENT -> "**grants**" + first + ", and all of that client";
-        };
+        return lostReleases.isZero() ? "nothing" : "releases of the first " + lostReleases.toSeconds() + " s";
     }
 
     /** Returns one sentence for each measure in which the result is worse than expected. */
     List<String> violations(Result result) {
-        Predicate<Call> inWindow = call -> call.sentNanos() - result.startNanos() <= window.toNanos()
+        Predicate<Call> releaseMayBeLost = call -> !lostReleases.isZero()
+                && call.sentNanos() - result.startNanos() <= lostReleases.toNanos()
                 && result.startNanos() - call.answeredNanos() <= LAG.toNanos();
-        Predicate<Call> unprotected = call -> call.isCutOff() && forgotten == Forgotten.GRANTS_AND_CUT_OFF_CLIENT;
-        Predicate<Call> grantMayBeLost =
-                inWindow.and(call -> forgotten.compareTo(Forgotten.GRANTS) >= 0).or(unprotected);
-        Predicate<Call> releaseMayBeLost = inWindow.and(call -> forgotten != Forgotten.NOTHING);
-
-        Predicate<Result.Conflict> unexplained =
-                conflict -> !grantMayBeLost.test(conflict.first()) && !unprotected.test(conflict.second());
 
         List<String> found = new ArrayList<>();
-        report(found, "overlaps", result.overlaps().stream().filter(unexplained).map(result::describe));
+        report(found, "overlaps", result.overlaps().stream().map(result::describe));
         report(
                 found,
                 "outdated readers",
-                result.outdatedReaders().stream().filter(unexplained).map(result::describe));
+                result.outdatedReaders().stream()
+                        .filter(conflict -> !releaseMayBeLost.test(conflict.first()))
+                        .map(result::describe));
         report(found, "tokens out of order", result.wrongTokens().stream());
         report(found, "grants while cut off", result.forbiddenGrants().stream().map(result::describe));
         report(found, "starved", result.starved().stream());
-        report(
-                found,
-                "leases lost",
-                result.lost().stream().filter(grantMayBeLost.negate()).map(result::describe));
+        report(found, "leases lost", result.lost().stream().map(result::describe));
         report(
                 found,
                 "free locks refused",

@@ -58,13 +58,10 @@ class MeasuresIT {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void overlapsAreExpectedOnlyIfTheStoreMayLoseTheGrant() {
+    void overlapsAreNeverExpected() {
         Result result = run(Defect.SHORT_TTL, 6, Defect.NONE);
 
         assertThat(EXPECTED.violations(result)).anyMatch(violation -> violation.startsWith("overlaps"));
-        assertThat(EXPECTED.losingGrants(60).violations(result))
-                .noneMatch(violation -> violation.startsWith("overlaps"));
-        assertThat(EXPECTED.losingGrants(1).violations(result)).anyMatch(violation -> violation.startsWith("overlaps"));
         assertThat(EXPECTED.losingReleases(60).violations(result))
                 .anyMatch(violation -> violation.startsWith("overlaps"));
     }

@@ -18,12 +18,7 @@ class OperationsIT {
     @TestFactory
     @Execution(ExecutionMode.CONCURRENT)
     Stream<DynamicTest> redisAndPostgresql() {
-        return Row.tests(Stream.of(
-                        Rows.withReplica(),
-                        Rows.sentinel(),
-                        Rows.cluster(),
-                        QuorumRows.shortRows(),
-                        SqlRows.postgresql())
+        return Row.tests(Stream.of(Rows.redis(), QuorumRows.shortRows(), SqlRows.postgresql())
                 .flatMap(rows -> rows));
     }
 

@@ -22,7 +22,10 @@ import java.util.stream.Collectors;
 /** Independent Redis servers, and the failures and procedures that a quorum of them must survive. Used by one thread. */
 final class QuorumDeployment implements Deployment {
 
-    private static final RedisServerOptions PERSISTENT = RedisServerOptions.DEFAULTS.withAppendOnlyFile();
+    /** With any other persistence, a node does not count for a minute after its restart. */
+    private static final RedisServerOptions PERSISTENT =
+            RedisServerOptions.DEFAULTS.withAppendOnlyFile().withConfigLine("appendfsync always");
+
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
     private static final Duration DOWNTIME = Duration.ofSeconds(2);
     private static final Duration OBSERVATION = Duration.ofSeconds(5);
@@ -91,7 +94,10 @@ final class QuorumDeployment implements Deployment {
     }
 
     void restart(Trial trial) {
-        oneAfterTheOther(trial, node -> servers.get(node).restart());
+        oneAfterTheOther(trial, node -> {
+            servers.get(node).restart();
+            assertThat(states()).as("the nodes after a restart").doesNotContain(NodeStatus.State.QUARANTINED);
+        });
     }
 
     void restartEmpty(Trial trial) {
@@ -157,6 +163,12 @@ final class QuorumDeployment implements Deployment {
         DelayedLink link = new DelayedLink(server.port(), delay);
         links.add(link);
         return link;
+    }
+
+    private List<NodeStatus.State> states() {
+        try (RedlockBackend operator = operator()) {
+            return operator.nodes(ANSWER_WITHIN).stream().map(NodeStatus::state).toList();
+        }
     }
 
     private RedlockBackend operator() {

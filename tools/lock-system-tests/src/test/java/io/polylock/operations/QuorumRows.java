@@ -23,9 +23,9 @@ final class QuorumRows {
     private static final Procedure REFUSES =
             new Procedure("one node out of memory", Traffic.LIGHT, QuorumDeployment::refuse);
     private static final Procedure RESTART =
-            new Procedure("rolling restart with persistence", Traffic.LIGHT, QuorumDeployment::restart);
+            new Procedure("rolling restart with `appendfsync always`", Traffic.LIGHT, QuorumDeployment::restart);
     private static final Procedure RESTART_EMPTY = new Procedure(
-            "rolling restart without persistence, or each node replaced at its address",
+            "rolling restart without data, or each node replaced at its address",
             Traffic.SPARSE,
             QuorumDeployment::restartEmpty);
     private static final Procedure MOVE = new Procedure(

@@ -33,6 +33,11 @@ final class RedisClients implements AutoCloseable {
 
     private final List<Path> files = new ArrayList<>();
 
+    /** The URL of one server, with the login. */
+    static String url(String scheme, int port) {
+        return scheme + "://" + USER + ":" + PASSWORD + "@127.0.0.1:" + port;
+    }
+
     /** Returns the URL of a new file for Redisson with the login and these further settings. */
     String redissonUrl(String settings) {
         try {

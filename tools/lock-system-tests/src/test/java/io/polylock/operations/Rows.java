@@ -16,65 +16,74 @@ final class Rows {
     private Rows() {}
 
     static Stream<Row<?>> all() {
-        return Stream.of(withReplica(), sentinel(), cluster(), QuorumRows.all(), SqlRows.all(), MongoRows.all())
+        return Stream.of(redis(), QuorumRows.all(), SqlRows.all(), MongoRows.all())
                 .flatMap(rows -> rows);
     }
 
-    static Stream<Row<?>> withReplica() {
+    /** The rows of both Redis backends, which have default options. */
+    static Stream<Row<?>> redis() {
         return Stream.of(
-                new Row<>(
-                        "Master and replica",
-                        REPLICA_RESTARTS,
-                        ReplicaDeployment::forJedis,
-                        ReplicaDeployment::restartReplica,
-                        Expected.noHarm(5)),
-                new Row<>(
-                                "Master and replica, Redisson",
-                                REPLICA_RESTARTS,
-                                ReplicaDeployment::forRedisson,
-                                ReplicaDeployment::restartReplica,
-                                Expected.noHarm(5))
-                        .alone());
+                        oneServer("One Redis", "redis"),
+                        oneServer("One Redis, Redisson", "redisson"),
+                        withReplica(),
+                        sentinelThroughJedis(),
+                        sentinelThroughRedisson(),
+                        cluster("Cluster", ClusterDeployment::forJedis, Expected.noHarm(15)),
+                        cluster("Cluster, Redisson", ClusterDeployment::forRedisson, Expected.noHarm(20)))
+                .flatMap(rows -> rows);
     }
 
-    static Stream<Row<?>> sentinel() {
-        return Stream.concat(sentinelThroughJedis(), sentinelThroughRedisson());
+    /** A snapshot brings back the leases that were released after it, and no client remembers those. */
+    private static Stream<Row<?>> oneServer(String setup, String scheme) {
+        Supplier<ServerDeployment> server = () -> new ServerDeployment(scheme);
+        return Stream.of(
+                new Row<>(setup, "restart without data", server, ServerDeployment::restartEmpty, Expected.noHarm(10)),
+                new Row<>(
+                        setup,
+                        "snapshot, and a restart from it 1 s later",
+                        server,
+                        ServerDeployment::restartFromSnapshot,
+                        Expected.noHarm(10).losingReleases(2)));
+    }
+
+    private static Stream<Row<?>> withReplica() {
+        return Stream.of(
+                replicaRestarts("Master and replica", () -> ReplicaDeployment.atOneAddress("redis")),
+                addressMoves("Master and replica", "redis"),
+                replicaRestarts("Master and replica, Redisson", ReplicaDeployment::withBothNodesInRedisson)
+                        .alone(),
+                addressMoves("Master and replica, Redisson", "redisson"));
+    }
+
+    private static Row<?> replicaRestarts(String setup, Supplier<ReplicaDeployment> servers) {
+        return new Row<>(setup, REPLICA_RESTARTS, servers, ReplicaDeployment::restartReplica, Expected.noHarm(5));
+    }
+
+    private static Row<?> addressMoves(String setup, String scheme) {
+        return new Row<>(
+                setup,
+                "the URL's address moves to the promoted replica, open connections stay",
+                () -> ReplicaDeployment.atOneAddress(scheme),
+                ReplicaDeployment::moveAddress,
+                Expected.noHarm(10));
     }
 
     private static Stream<Row<?>> sentinelThroughJedis() {
-        Sentinel plain = new Sentinel("Sentinel", () -> SentinelDeployment.forJedis(""));
-        Sentinel one = new Sentinel("Sentinel, `replicas=1`", () -> SentinelDeployment.forJedis("?replicas=1"));
-        Sentinel all = new Sentinel("Sentinel, `replicas=2`", () -> SentinelDeployment.forJedis("?replicas=2"));
+        Sentinel sentinel = new Sentinel("Sentinel", SentinelDeployment::forJedis);
         return Stream.of(
-                plain.planned(Expected.noHarm(5).losingGrants(4)),
-                plain.paused(Expected.noHarm(10)),
-                plain.killed(Expected.noHarm(15).losingGrants(2)),
-                plain.cutOff(Expected.noHarm(5).losingGrants(12).andAllOfTheCutOffClient()),
-                plain.replicaRestarts(Expected.noHarm(5)),
-                one.planned(Expected.noHarm(10).losingGrants(4)),
-                one.killed(Expected.noHarm(15).losingReleases(2)),
-                one.cutOff(Expected.noHarm(15).losingReleases(2)),
-                all.planned(Expected.noHarm(20).losingReleases(4)));
+                sentinel.planned(Expected.noHarm(5)),
+                sentinel.killed(Expected.noHarm(15)),
+                sentinel.cutOff(Expected.noHarm(15)),
+                sentinel.replicaRestarts(Expected.noHarm(5)));
     }
 
     private static Stream<Row<?>> sentinelThroughRedisson() {
-        Sentinel unchecked = new Sentinel(
-                "Sentinel, Redisson, `checkLockSyncedSlaves: false`",
-                () -> SentinelDeployment.forRedisson("checkLockSyncedSlaves: false\n"));
-        Sentinel plain = new Sentinel("Sentinel, Redisson", () -> SentinelDeployment.forRedisson(""));
-        Sentinel strict = new Sentinel(
-                "Sentinel, Redisson, `min-replicas-to-write 1`",
-                () -> SentinelDeployment.forRedisson("").demandingAReplica());
+        Sentinel sentinel = new Sentinel("Sentinel, Redisson", SentinelDeployment::forRedisson);
         return Stream.of(
-                unchecked.planned(Expected.noHarm(10).losingGrants(8)),
-                unchecked.killed(Expected.noHarm(20).losingGrants(2)),
-                unchecked.cutOff(Expected.noHarm(10).losingGrants(15).andAllOfTheCutOffClient()),
-                plain.planned(Expected.noHarm(10).losingGrants(4)),
-                plain.paused(Expected.noHarm(15)),
-                plain.killed(Expected.noHarm(20).losingReleases(2)),
-                plain.cutOff(Expected.noHarm(15).losingGrants(12)),
-                plain.replicaRestarts(Expected.noHarm(5)).alone(),
-                strict.cutOff(Expected.noHarm(20).losingReleases(2)));
+                sentinel.planned(Expected.noHarm(10)),
+                sentinel.killed(Expected.noHarm(20)),
+                sentinel.cutOff(Expected.noHarm(20)),
+                sentinel.replicaRestarts(Expected.noHarm(5)).alone());
     }
 
     /** Creates the rows of one setup with sentinels. */
@@ -82,15 +91,6 @@ final class Rows {
 
         Row<?> planned(Expected expected) {
             return new Row<>(setup, "`SENTINEL FAILOVER`", servers, SentinelDeployment::failOver, expected);
-        }
-
-        Row<?> paused(Expected expected) {
-            return new Row<>(
-                    setup,
-                    "the same after `CLIENT PAUSE`",
-                    servers,
-                    SentinelDeployment::failOverWithPausedWrites,
-                    expected);
         }
 
         Row<?> killed(Expected expected) {
@@ -105,18 +105,6 @@ final class Rows {
             return new Row<>(
                     setup, "master cut off with one client", servers, SentinelDeployment::cutOffMaster, expected);
         }
-    }
-
-    static Stream<Row<?>> cluster() {
-        return Stream.concat(
-                cluster(
-                        "Cluster",
-                        ClusterDeployment::forJedis,
-                        Expected.noHarm(15).losingGrants(2)),
-                cluster(
-                        "Cluster, Redisson",
-                        ClusterDeployment::forRedisson,
-                        Expected.noHarm(20).losingReleases(2)));
     }
 
     private static Stream<Row<?>> cluster(String setup, Supplier<ClusterDeployment> servers, Expected failure) {

@@ -6,7 +6,6 @@ import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.Eventually;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -46,25 +45,19 @@ final class SentinelDeployment implements Deployment {
         String of(RedisClients clients, Stream<Integer> sentinelPorts, String redissonSettings);
     }
 
-    /** Starts the servers for {@code lock-redis-simple}, with these options of the URL. */
-    static SentinelDeployment forJedis(String options) {
-        return new SentinelDeployment((clients, ports, _) -> "redis+sentinel://" + RedisClients.USER + ":"
+    /** Starts the servers for {@code lock-redis-simple}. */
+    static SentinelDeployment forJedis() {
+        return new SentinelDeployment((_, ports, _) -> "redis+sentinel://" + RedisClients.USER + ":"
                 + RedisClients.PASSWORD + "@"
                 + ports.map(port -> "127.0.0.1:" + port).collect(Collectors.joining(",")) + "/"
-                + RedisSentinels.SERVICE + options);
+                + RedisSentinels.SERVICE);
     }
 
-    /** Starts the servers for {@code lock-redisson}, with these lines in its file. */
-    static SentinelDeployment forRedisson(String settings) {
-        return new SentinelDeployment((clients, ports, further) -> clients.redissonUrl(settings
-                + "sentinelServersConfig:\n  masterName: " + RedisSentinels.SERVICE + "\n  sentinelAddresses: "
-                + RedisClients.addresses(ports) + "\n" + further));
-    }
-
-    /** Makes every server refuse writes while it has no replica. */
-    SentinelDeployment demandingAReplica() {
-        servers.servers().forEach(server -> server.ask("CONFIG", "SET", "min-replicas-to-write", "1"));
-        return this;
+    /** Starts the servers for {@code lock-redisson}. */
+    static SentinelDeployment forRedisson() {
+        return new SentinelDeployment((clients, ports, further) ->
+                clients.redissonUrl("sentinelServersConfig:\n  masterName: " + RedisSentinels.SERVICE
+                        + "\n  sentinelAddresses: " + RedisClients.addresses(ports) + "\n" + further));
     }
 
     /** Promotes a replica without telling the master, which accepts writes until the sentinels reconfigure it. */
@@ -72,22 +65,9 @@ final class SentinelDeployment implements Deployment {
         servers.sentinels().get(0).ask("SENTINEL", "FAILOVER", RedisSentinels.SERVICE);
         var _ = servers.awaitPromotion();
         trial.openClient();
-        awaitRoleOfOldMaster(role -> role.get(0).equals("slave"));
-    }
-
-    /** Pauses the writes, and waits until the replicas have all of them, before it promotes one. */
-    void failOverWithPausedWrites(Trial trial) {
-        servers.master().ask("CLIENT", "PAUSE", "10000", "WRITE");
-        awaitRoleOfOldMaster(
-                role -> role.get(1).equals(role.get(4)) && role.get(1).equals(role.get(7)));
-        failOver(trial);
-    }
-
-    /** The answer to {@code ROLE} is the role and the offset, and then host, port and offset of each replica. */
-    private void awaitRoleOfOldMaster(Predicate<List<String>> expected) {
         Eventually.until(Duration.ofSeconds(40), () -> {
             Trial.take(Duration.ofMillis(100));
-            return expected.test(RedisClients.ask(servers.master(), "ROLE"));
+            return RedisClients.ask(servers.master(), "ROLE").getFirst().equals("slave");
         });
     }
 
@@ -112,6 +92,7 @@ final class SentinelDeployment implements Deployment {
         separateSentinels.forEach(Address::close);
         servers.master().ask("ACL", "SETUSER", "default", "-@all", "+client");
         servers.master().ask("CLIENT", "KILL", "TYPE", "replica");
+        trial.forbidGrantsToSeparateClient();
         var _ = servers.awaitPromotion();
         trial.openClient();
     }

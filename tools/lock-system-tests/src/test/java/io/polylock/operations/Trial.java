@@ -146,6 +146,11 @@ final class Trial implements AutoCloseable {
         AsyncHold.await(CompletableFuture.allOf(ends));
     }
 
+    /** Notes that the steps so far have only prepared the procedure, whose times count from now. */
+    void markStart() {
+        start = System.nanoTime();
+    }
+
     /** Notes that the client with the {@linkplain Deployment#separateUrl separate URL} reaches only the old primary. */
     void markSeparateClientCutOff() {
         clients.get(0).markCutOff();
@@ -181,6 +186,8 @@ final class Trial implements AutoCloseable {
         open("running", deployment.url()).start();
         if (isSql) {
             openInEachWay(firstUrl);
+        } else {
+            clients.forEach(client -> client.startCountingAtPace(counter));
         }
         assertThat(await(LIMIT, () -> allHaveGrantsSince(opened)))
                 .as("the clients get locks before the procedure")

@@ -25,6 +25,10 @@ record Fault(Duration after, Kind kind, int node, int worker, Duration length) {
         LONG_PAUSE,
         /** A server is killed, and restarted later. */
         RESTART,
+        /** The only server is killed, and restarted later without its data. */
+        EMPTY_RESTART,
+        /** An operator has the replica promoted while the master runs. */
+        FAILOVER,
         /** All connections of a worker process are closed. */
         DISCONNECT,
         /** The server executes a request, and the connection is closed instead of an answer. */
@@ -67,8 +71,8 @@ record Fault(Duration after, Kind kind, int node, int worker, Duration length) {
         long millis = switch (kind) {
             case PAUSE -> random.nextLong(ttl / 10, ttl * 7 / 10);
             case LONG_PAUSE, SUSPENSION -> random.nextLong(ttl * 6 / 5, ttl * 3);
-            case DISCONNECT, CUT_REPLY, LOST_REPLY -> ttl / 10;
-            case RESTART, LATE_REQUEST, LATE_REPLY, DEATH -> random.nextLong(ttl / 20, ttl * 5 / 2);
+            case FAILOVER, DISCONNECT, CUT_REPLY, LOST_REPLY -> ttl / 10;
+            case RESTART, EMPTY_RESTART, LATE_REQUEST, LATE_REPLY, DEATH -> random.nextLong(ttl / 20, ttl * 5 / 2);
         };
         return new Fault(after, kind, random.nextInt(nodes), random.nextInt(workers), Duration.ofMillis(millis));
     }

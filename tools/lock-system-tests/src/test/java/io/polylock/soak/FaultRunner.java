@@ -5,6 +5,7 @@ import io.polylock.tck.FaultProxy;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -19,24 +20,24 @@ import java.util.concurrent.TimeUnit;
 record FaultRunner(
         SoakStore store,
         List<ProxiedWorker> workers,
+        NewManagers newManagers,
         Iterator<Fault> plan,
         List<PastFault> pastFaults,
         CountDownLatch end)
         implements Callable<Void> {
 
     private static final Duration LIMIT = Duration.ofMinutes(3);
+    private static final Set<Fault.Kind> RESTARTS = Set.of(Fault.Kind.RESTART, Fault.Kind.EMPTY_RESTART);
 
     @Override
     public Void call() throws InterruptedException {
         long lastRestart = System.nanoTime();
         Fault next = plan.next();
         while (!end.await(next.after().toMillis(), TimeUnit.MILLISECONDS)) {
-            boolean isRestart = next.kind() == Fault.Kind.RESTART;
-            if (!isRestart || store.mayForget().getAsBoolean()) {
-                long from = System.nanoTime();
-                happen(next);
+            long from = System.nanoTime();
+            if (happen(next)) {
                 pastFaults.add(new PastFault(next, from, System.nanoTime()));
-                lastRestart = isRestart ? from : lastRestart;
+                lastRestart = RESTARTS.contains(next.kind()) ? from : lastRestart;
             } else if (System.nanoTime() - lastRestart > LIMIT.toNanos()) {
                 throw new IllegalStateException("no server may be killed within " + LIMIT);
             }
@@ -45,21 +46,38 @@ record FaultRunner(
         return null;
     }
 
-    private void happen(Fault fault) throws InterruptedException {
+    /** Returns false if the fault is skipped. */
+    private boolean happen(Fault fault) throws InterruptedException {
         ServerControl server = store.nodes().get(fault.node());
         ProxiedWorker worker = workers.get(fault.worker());
         FaultProxy proxy = worker.proxy(fault.node());
         switch (fault.kind()) {
             case PAUSE, LONG_PAUSE -> during(fault, server.pause(), server.resume());
-            case RESTART -> during(fault, server.kill(), server.restart());
+            case RESTART -> {
+                if (!store.mayForget().getAsBoolean()) {
+                    return false;
+                }
+                during(fault, server.kill(), server.restart());
+            }
+            case EMPTY_RESTART -> {
+                if (!newManagers.killIfKnown(server, workers)) {
+                    return false;
+                }
+                during(fault, () -> {}, server.restart());
+            }
+            case FAILOVER -> during(fault, server.failOver(), () -> {});
             case DISCONNECT -> during(fault, worker::disconnect, () -> {});
             case CUT_REPLY -> during(fault, proxy::cutNextReply, proxy::heal);
             case LOST_REPLY -> during(fault, proxy::loseNextReply, proxy::heal);
             case LATE_REQUEST -> during(fault, proxy::holdNextRequest, proxy::heal);
             case LATE_REPLY -> during(fault, proxy::holdNextReply, proxy::heal);
             case SUSPENSION -> during(fault, worker::suspend, worker::resume);
-            case DEATH -> during(fault, worker::killWorker, worker::replaceWorker);
+            case DEATH -> {
+                during(fault, worker::killWorker, () -> {});
+                newManagers.replace(worker);
+            }
         }
+        return true;
     }
 
     private void during(Fault fault, Runnable begin, Runnable over) throws InterruptedException {

@@ -80,6 +80,11 @@ final class ProxiedWorker implements AutoCloseable {
         proxies.forEach(FaultProxy::cut);
     }
 
+    /** Returns whether the manager of the last process has got a lease, and so has seen a server. */
+    synchronized boolean hasHadLease() {
+        return worker.hasHadLease();
+    }
+
     synchronized void suspend() {
         worker.pause();
     }

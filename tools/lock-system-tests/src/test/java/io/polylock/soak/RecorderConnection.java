@@ -129,6 +129,11 @@ final class RecorderConnection implements Recorder {
         return line.startsWith(MARK);
     }
 
+    /** Returns true if a line reports a lease. */
+    static boolean isHold(String line) {
+        return line.startsWith(MARK + Kind.HELD);
+    }
+
     /** Forwards a call to a recorder, and returns the answer if there is one. */
     static Optional<String> forward(String line, Recorder recorder) {
         String[] words = line.substring(MARK.length()).split(" ", 2);

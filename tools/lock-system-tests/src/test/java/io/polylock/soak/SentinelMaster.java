@@ -3,6 +3,7 @@ package io.polylock.soak;
 
 import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.Eventually;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -15,11 +16,12 @@ import redis.clients.jedis.exceptions.JedisException;
 
 /**
  * Causes faults of the current master behind sentinels. Each fault ends only when there is a master with a replica,
- * because until then no write is acknowledged and no other server may fail. Used by one thread.
+ * because until then no other server may fail. Used by one thread.
  */
 final class SentinelMaster {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final Duration POLL = Duration.ofMillis(50);
     private static final JedisClientConfig CONFIG = DefaultJedisClientConfig.builder()
             .timeoutMillis(500)
             .autoNegotiateProtocol(false)
@@ -34,7 +36,7 @@ final class SentinelMaster {
     }
 
     ServerControl node() {
-        return new ServerControl(servers.master().port(), this::pause, this::resume, this::kill, this::restart);
+        return new ServerControl(servers.master().port(), this::pause, this::resume, this::kill, this::restart, this::failOver);
     }
 
     private void pause() {
@@ -62,6 +64,24 @@ final class SentinelMaster {
         var _ = followed();
     }
 
+    /** A sentinel refuses the command until it has seen that the replica is back. */
+    private void failOver() {
+        RedisServer successor = followed() == servers.master() ? servers.replica() : servers.master();
+        Eventually.until(LIMIT, this::startsFailover);
+        servers.awaitMaster(successor);
+        Eventually.until(LIMIT, () -> followed() == successor);
+    }
+
+    private boolean startsFailover() {
+        try {
+            servers.sentinels().getFirst().ask("SENTINEL", "FAILOVER", RedisSentinels.SERVICE);
+            return true;
+        } catch (IllegalStateException notYet) {
+            LockSupport.parkNanos(POLL.toNanos());
+            return false;
+        }
+    }
+
     /** Waits for a master whose replica has all its data, and returns the master. */
     private RedisServer followed() {
         long start = System.nanoTime();
@@ -72,7 +92,7 @@ final class SentinelMaster {
             if (found.isPresent()) {
                 return found.get();
             }
-            LockSupport.parkNanos(50_000_000);
+            LockSupport.parkNanos(POLL.toNanos());
         }
         throw new IllegalStateException("no master with a replica within " + LIMIT + " behind " + servers);
     }

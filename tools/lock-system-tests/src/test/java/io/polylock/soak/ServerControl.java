@@ -12,7 +12,14 @@ import java.util.function.Consumer;
  *
  * @param port the port of the server
  */
-record ServerControl(int port, Runnable pause, Runnable resume, Runnable kill, Runnable restart) {
+record ServerControl(int port, Runnable pause, Runnable resume, Runnable kill, Runnable restart, Runnable failOver) {
+
+    /** A server without a replica. */
+    ServerControl(int port, Runnable pause, Runnable resume, Runnable kill, Runnable restart) {
+        this(port, pause, resume, kill, restart, () -> {
+            throw new IllegalStateException("the server has no replica");
+        });
+    }
 
     static ServerControl of(RedisServer server) {
         return new ServerControl(server.port(), server::pause, server::resume, server::kill, server::restart);
@@ -36,6 +43,6 @@ record ServerControl(int port, Runnable pause, Runnable resume, Runnable kill, R
             kill.run();
             kills.accept(new Period(from, System.nanoTime()));
         };
-        return new ServerControl(port, pause, resume, reportedKill, restart);
+        return new ServerControl(port, pause, resume, reportedKill, restart, failOver);
     }
 }

@@ -81,12 +81,13 @@ record Soak(long seed, Duration length) {
     private void causeFaults(SoakStore store, List<ProxiedWorker> workers, List<PastFault> pastFaults)
             throws InterruptedException, ExecutionException {
         CountDownLatch end = new CountDownLatch(1);
+        NewManagers newManagers = new NewManagers();
         ExecutorService threads = Executors.newCachedThreadPool();
         try {
             List<Future<Void>> breakers = Stream.of(
-                            Fault.plan(seed, Fault.OF_SERVERS, store.nodes().size(), WORKERS),
+                            Fault.plan(seed, store.ofServers(), store.nodes().size(), WORKERS),
                             Fault.plan(~seed, store.ofClients(), store.nodes().size(), WORKERS))
-                    .map(plan -> threads.submit(new FaultRunner(store, workers, plan.iterator(), pastFaults, end)))
+                    .map(plan -> threads.submit(new FaultRunner(store, workers, newManagers, plan.iterator(), pastFaults, end)))
                     .toList();
             var _ = end.await(length.toNanos(), TimeUnit.NANOSECONDS);
             end.countDown();

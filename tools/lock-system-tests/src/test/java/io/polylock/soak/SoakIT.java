@@ -3,11 +3,13 @@ package io.polylock.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests each backend with random faults. {@code -Dpolylock.soak.seconds} sets the duration, and {@code
@@ -33,6 +35,11 @@ class SoakIT {
     @Test
     void redisson() throws Exception {
         soak(SoakStore::redisson);
+    }
+
+    @Test
+    void redissonBehindSentinels(@TempDir Path directory) throws Exception {
+        soak(() -> SoakStore.sentinelsThroughRedisson(directory));
     }
 
     @Test

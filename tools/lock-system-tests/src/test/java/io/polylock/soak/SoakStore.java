@@ -13,10 +13,15 @@ import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /**
  * The servers of a soak test.
@@ -24,6 +29,7 @@ import java.util.function.BooleanSupplier;
  * @param backend the name for the output
  * @param url the URL for the locks
  * @param nodes the servers
+ * @param ofServers the faults of servers that the store supports
  * @param ofClients the faults of clients that the store supports
  * @param mayForget returns true if a server may lose its data now
  * @param dataLosses gets the time of each kill that erases copies of leases
@@ -33,6 +39,7 @@ record SoakStore(
         String backend,
         String url,
         List<ServerControl> nodes,
+        List<Fault.Kind> ofServers,
         List<Fault.Kind> ofClients,
         BooleanSupplier mayForget,
         List<Period> dataLosses,
@@ -50,9 +57,18 @@ record SoakStore(
         return redis("redisson");
     }
 
+    /** A server without persistence. Its restart excuses no loss of a lease, because the holders write their leases back. */
     private static SoakStore redis(String scheme) {
-        RedisServer server = RedisServer.start(RedisServerOptions.DEFAULTS.withAppendOnlyFile());
-        return persistent(scheme, server, server.url().replaceFirst("redis", scheme), ServerControl.of(server));
+        RedisServer server = RedisServer.start();
+        return new SoakStore(
+                scheme,
+                server.url().replaceFirst("redis", scheme),
+                List.of(ServerControl.of(server)),
+                List.of(Fault.Kind.PAUSE, Fault.Kind.LONG_PAUSE, Fault.Kind.EMPTY_RESTART),
+                Fault.OF_CLIENTS,
+                () -> true,
+                List.of(),
+                server::close);
     }
 
     static SoakStore postgres() {
@@ -76,17 +92,38 @@ record SoakStore(
         return persistent("mongodb", server, server.url(), ServerControl.of(server));
     }
 
-    /**
-     * A master and a replica. Grants need the acknowledgement of the replica, so that a failover loses no lock. There
-     * are no faults of connections, because clients get the address of the master from the sentinels and bypass the
-     * proxies.
-     */
     static SoakStore sentinels() {
         RedisSentinels servers = RedisSentinels.start(RedisServerOptions.DEFAULTS);
+        return behindSentinels("redis+sentinel", servers.url(), servers);
+    }
+
+    static SoakStore sentinelsThroughRedisson(Path directory) {
+        RedisSentinels servers = RedisSentinels.start(RedisServerOptions.DEFAULTS);
+        String settings = servers.sentinels().stream()
+                .map(sentinel -> "\"" + sentinel.url() + "\"")
+                .collect(Collectors.joining(
+                        ", ",
+                        "sentinelServersConfig:\n  masterName: " + RedisSentinels.SERVICE + "\n  sentinelAddresses: [",
+                        "]\n"));
+        try {
+            Path file = Files.writeString(directory.resolve("redisson.yaml"), settings);
+            return behindSentinels("redisson+sentinel", "redisson:" + file, servers);
+        } catch (IOException e) {
+            servers.close();
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * A master and a replica. There are no faults of connections, because clients get the address of the master from the sentinels and
+     * bypass the proxies.
+     */
+    private static SoakStore behindSentinels(String backend, String url, RedisSentinels servers) {
         return new SoakStore(
-                "redis+sentinel",
-                servers.url() + "?replicas=1",
+                backend,
+                url,
                 List.of(new SentinelMaster(servers).node()),
+                List.of(Fault.Kind.PAUSE, Fault.Kind.LONG_PAUSE, Fault.Kind.RESTART, Fault.Kind.FAILOVER),
                 List.of(Fault.Kind.SUSPENSION, Fault.Kind.DEATH),
                 () -> true,
                 List.of(),
@@ -95,7 +132,7 @@ record SoakStore(
 
     /** A store that keeps its data when it is killed. */
     private static SoakStore persistent(String backend, LockServer server, String url, ServerControl control) {
-        return new SoakStore(backend, url, List.of(control), Fault.OF_CLIENTS, () -> true, List.of(), server::close);
+        return new SoakStore(backend, url, List.of(control), Fault.OF_SERVERS, Fault.OF_CLIENTS, () -> true, List.of(), server::close);
     }
 
     /**
@@ -113,6 +150,7 @@ record SoakStore(
                 quorum.servers().stream()
                         .map(server -> ServerControl.of(server).reportingKillsTo(dataLosses::add))
                         .toList(),
+                Fault.OF_SERVERS,
                 Fault.OF_CLIENTS,
                 () -> status.nodes(ANSWER_WITHIN).stream().allMatch(node -> node.state() == NodeStatus.State.UP),
                 dataLosses,

@@ -24,6 +24,7 @@ final class SoakWorkerProcess {
     private final Recorder recorder;
     private final Deque<String> otherOutput = new ArrayDeque<>();
     private final Thread reader;
+    private volatile boolean hasHadLease;
 
     private SoakWorkerProcess(ChildJvm jvm, Recorder recorder) {
         this.jvm = jvm;
@@ -41,6 +42,10 @@ final class SoakWorkerProcess {
         SoakWorkerProcess worker = new SoakWorkerProcess(jvm, recorder);
         jvm.send(url);
         return worker;
+    }
+
+    boolean hasHadLease() {
+        return hasHadLease;
     }
 
     void pause() {
@@ -115,6 +120,9 @@ final class SoakWorkerProcess {
         try {
             if (RecorderConnection.isSent(line)) {
                 RecorderConnection.forward(line, recorder).ifPresent(jvm::send);
+                if (RecorderConnection.isHold(line)) {
+                    hasHadLease = true;
+                }
             } else {
                 remember(line);
             }
