@@ -60,6 +60,11 @@ public final class Replicas {
         return required;
     }
 
+    /** Returns whether a replica that seems to keep up is not awaited, because it has missed a WAIT. */
+    boolean leavesOneOut() {
+        return inSync > required && probation.isSet();
+    }
+
     int available() {
         return Math.min(required, inSync);
     }

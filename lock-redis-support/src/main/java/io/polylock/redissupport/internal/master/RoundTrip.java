@@ -27,6 +27,9 @@ public final class RoundTrip {
     /** A shorter WAIT does not show that a replica is missing. */
     private static final Duration LEAST_PATIENCE = Duration.ofMillis(250);
 
+    /** The validity of a confirmation while a replica is not awaited, but could be promoted at once. */
+    private static final Duration BESIDE_A_REPLICA = Duration.ofMillis(100);
+
     private final MasterAddress address;
     private final Optional<Master> expected;
     private final Server server;
@@ -94,8 +97,7 @@ public final class RoundTrip {
                 || isLeft(master, step)) {
             return MasterCheck.onlyFacts();
         }
-        if (step instanceof LeaseStep.Watch
-                || (step.takesFreeLock() && master.eviction() == Eviction.IMMINENT)
+        if ((step.takesFreeLock() && master.eviction() == Eviction.IMMINENT)
                 || (!asksForFacts && master.claimQuestion())) {
             asksForFacts = true;
             return MasterCheck.withFacts(
@@ -115,8 +117,8 @@ public final class RoundTrip {
             return Optional.empty();
         }
         Master master = expected.get();
-        return master.replicas().permitsWait() && !master.confirmations.isInDoubt()
-                ? waitFor(master, deadline)
+        boolean mayRun = master.isAnonymous() || !master.confirmations.isInDoubt();
+ return mayRun && master.replicas().permitsWait() ? waitFor(master, deadline)
                 : Optional.empty();
     }
 
@@ -210,12 +212,14 @@ public final class RoundTrip {
         Replicas replicas = master.replicas();
         int required = replicas.required();
         int acknowledged = wait.isPresent() ? wait.get().replicas : replicas.available();
-        if (required == 0) {
-            if (master.mayBeReplaced()
-                    && !master.confirmations.confirmedSince(startNanos - Master.FRESH.toNanos(), deadline)) {
+        if (acknowledged >= required) {
+            boolean leavesOneOut = replicas.leavesOneOut();
+            Duration validity = leavesOneOut ? BESIDE_A_REPLICA : Master.FRESH;
+            if ((leavesOneOut || (required == 0 && master.mayBeReplaced()))
+                    && !master.confirmations.confirmedSince(startNanos - validity.toNanos(), deadline)) {
                 throw address.unconfirmed(Outcome.UNKNOWN);
             }
-        } else if (acknowledged < required) {
+        } else {
             if (wait.isPresent() && acknowledged < replicas.available()) {
                 master.forgetFacts();
                 requirePatience(wait.get());
