@@ -17,7 +17,7 @@ final class AclRules {
     private static final Path PAGE =
             Path.of(System.getProperty("polylock.root", "..")).resolve("docs/backends/redis.md");
 
-    private static final String CHECKS = "checks before the first request";
+    private static final String CHECKS = "restarts, failovers and eviction";
 
     private AclRules() {}
 

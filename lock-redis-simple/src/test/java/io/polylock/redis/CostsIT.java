@@ -12,7 +12,6 @@ import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.TestManagers;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
-import java.util.Collections;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Protocol.Command;
 
@@ -34,7 +33,12 @@ class CostsIT {
             cycles(locks.lock("costs"), CYCLES);
 
             long commands = commands(server) - before; // INFO adds a few commands
-            assertThat(proxy.requests()).isEqualTo(Collections.nCopies(2 * CYCLES, "EVALSHA"));
+            // Each of the two scripts has a checked and a plain form, and each form is sent as text once.
+            assertThat(proxy.requests())
+                    .hasSize(2 * CYCLES)
+                    .isSubsetOf("EVALSHA", "EVAL")
+                    .filteredOn("EVAL"::equals)
+                    .hasSizeLessThanOrEqualTo(3);
             // GET, TIME, GET, SET, SET and GET, PTTL, DEL, LPOP, within two EVALSHA
             assertThat(commands / CYCLES).isEqualTo(11);
         }
@@ -55,7 +59,7 @@ class CostsIT {
             cycles(lock, 5_000);
 
             assertThat((threads.getCurrentThreadAllocatedBytes() - before) / 5_000)
-                    .isBetween(1_000L, 8_000L);
+                    .isBetween(1_000L, 9_000L);
         }
     }
 

@@ -31,7 +31,6 @@ import io.polylock.spi.Ownership;
 import io.polylock.spi.QuorumMember;
 import io.polylock.spi.Vote;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -93,7 +92,9 @@ class ReadLeasesIT {
             token(readers.tryAcquire(request()));
             read.acquire(LIMIT).close();
 
-            assertThat(proxy.requests()).isEqualTo(Collections.nCopies(6, "EVALSHA"));
+            assertThat(proxy.requests())
+                    .hasSize(6)
+                    .isSubsetOf("EVALSHA", "EVAL"); // the checked form of a script may be new
         }
     }
 

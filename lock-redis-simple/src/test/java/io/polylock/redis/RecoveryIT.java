@@ -4,6 +4,7 @@ package io.polylock.redis;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.HastyRequests.watch;
+import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.token;
@@ -152,7 +153,7 @@ class RecoveryIT {
         former.restartEmpty();
         stayIdle();
 
-        contended(backend.tryAcquire(fresh("job")));
+        contended(answered(() -> backend.tryAcquire(fresh("job"))));
     }
 
     private void assertRecoversOn(RedisServer next, LockBackend backend) {
@@ -162,7 +163,7 @@ class RecoveryIT {
         failure(() -> backend.tryAcquire(fresh("job").withAnswerWithin(Duration.ofMillis(300))));
 
         assertThat(listener.awaitGap()).as("subscribed again").isTrue();
-        contended(backend.tryAcquire(fresh("job")));
+        contended(answered(() -> backend.tryAcquire(fresh("job")))); // after the pause for a replaced server
         holder.release(held);
         assertThat(listener.awaitRelease()).isTrue();
     }

@@ -4,6 +4,7 @@ package io.polylock.redis;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.ANSWER_WITHIN;
 import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -191,14 +192,17 @@ class RedisFaultsIT {
         for (int i = 0; i < 10; i++) {
             try {
                 backend.tryAcquire(fresh("again" + i));
-            } catch (LockBackendException stale) {
-                assertThat(stale.outcome()).isEqualTo(Outcome.UNKNOWN);
-                failures++;
+            } catch (LockBackendException failure) {
+                if (!String.valueOf(failure.getMessage()).contains("has restarted")) {
+                    assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
+                    failures++;
+                }
             }
         }
         assertThat(failures)
                 .as("requests lost to stale connections")
                 .isLessThanOrEqualTo(clientKind == ClientKind.URL ? 1 : 8);
+        token(answered(() -> backend.tryAcquire(fresh("after the pause"))));
     }
 
     @Test

@@ -53,7 +53,7 @@ class RedisLockBackendFactoryTest {
                 "redis://a?prefix=%07            | a key prefix",
                 "redis://a?prefix=%20            | a key prefix must not be blank",
                 "redis://a?clientName=two%20words| option 'clientName'",
-                "redis://a?timeout=5             | unknown option 'timeout' in a redis URL; known options: clientName, connectTimeout, pool, prefix",
+                "redis://a?timeout=5             | unknown option 'timeout' in a redis URL; known options: clientName, connectTimeout, evictable, pool, prefix",
                 "redis://a?trustStore=x          | unknown option 'trustStore' in a redis URL",
                 "rediss://a?trustStore=          | option 'trustStore' must name a file",
                 "rediss://a?keyStorePassword=x   | option 'keyStore' must name a file",

@@ -488,7 +488,10 @@ class RedisReleaseSignalsIT {
     @Test
     void aWaitingCallCostsThreeRequestsAndOneSubscribe() {
         acquired(holder, TTL);
-        token(first.tryAcquire(fresh("warm")));
+        holder.close(); // a holder would ask who its master is
+        LockRequest warm = fresh("warm");
+        token(first.tryAcquire(warm));
+        first.release(warm);
         redis.executeCommand(new CommandArguments(Command.CONFIG).add("RESETSTAT"));
 
         contended(first.tryAcquire(fresh(NAME)));
@@ -521,9 +524,10 @@ class RedisReleaseSignalsIT {
     @Test
     void reconnectsAfterARestartOfTheServer() {
         try (RedisServer own = RedisServer.start();
-                LockBackend waiter = new RedisLockBackendFactory().open(BackendUrl.parse(own.url()));
+                LockBackend waiter =
+                        new RedisLockBackendFactory().open(BackendUrl.parse(own.url() + "?restoreWithin=0"));
                 LockBackend releaser = new RedisLockBackendFactory().open(BackendUrl.parse(own.url()))) {
-            acquired(releaser, TTL);
+            own.ask("SET", "lock:" + NAME, "theirs", "PX", "60000");
             watch(waiter, NAME, a);
             own.kill();
             // unknown if the client noticed the end of the connection only after it had sent the request

@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
-import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.testing.Eventually;
@@ -33,11 +32,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.logging.Level;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Protocol.Command;
@@ -192,35 +189,19 @@ class RedisStatesIT {
         }
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "10mb, allkeys-lru, 1",
-        "10mb, volatile-lru, 1",
-        "10mb, volatile-ttl, 1",
-        "10mb, noeviction, 0",
-        "0, allkeys-lru, 0"
-    })
-    void warnsOnceIfTheServerMayEvictLocks(String limit, String policy, int warned) {
-        RedisServerOptions options = RedisServerOptions.DEFAULTS
-                .withConfigLine("maxmemory " + limit)
-                .withConfigLine("maxmemory-policy " + policy);
-        try (LogCapture warnings = LogCapture.of(Level.WARNING);
-                RedisServer server = RedisServer.start(options);
-                RedisClient redis = RedisClient.create(server.host(), server.port());
+    @Test
+    void aServerThatBecomesAWritableReplicaGrantsNothing() {
+        try (RedisServer server =
+                        RedisServer.start(RedisServerOptions.DEFAULTS.withConfigLine("replica-read-only no"));
                 LockBackend backend = open(server.url())) {
-            for (int i = 0; i < 3; i++) {
-                LockRequest request = fresh(NAME);
-                token(backend.tryAcquire(request));
-                backend.release(request);
-            }
-            assertThat(warnings.messages())
-                    .hasSize(warned)
-                    .allSatisfy(message -> assertThat(message).contains(policy, "may delete locks"));
-            user(redis, "blind", "on", ">x", "~*", "&*", "+@all", "-info");
-            try (LockBackend blind = open(server.url().replace("//", "//blind:x@"))) {
-                token(blind.tryAcquire(fresh(NAME)));
-            }
-            assertThat(warnings.messages()).hasSize(warned);
+            token(backend.tryAcquire(fresh("held")));
+            server.ask("REPLICAOF", "127.0.0.1", "1");
+            server.ask("CLIENT", "KILL", "TYPE", "normal");
+            until(
+                    Duration.ofSeconds(30),
+                    () -> String.valueOf(failure(() -> backend.tryAcquire(fresh(NAME)))
+                                    .getMessage())
+                            .contains("READONLY"));
         }
     }
 

@@ -4,7 +4,6 @@ package io.polylock.redlock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException;
-import io.polylock.spi.LockName;
 import io.polylock.servers.RedisQuorum;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
@@ -12,6 +11,7 @@ import io.polylock.servers.testing.Eventually;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import java.time.Duration;

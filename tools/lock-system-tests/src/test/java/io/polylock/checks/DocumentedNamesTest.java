@@ -33,8 +33,9 @@ class DocumentedNamesTest {
 
     private static final TestCertificates CERTIFICATES = TestCertificates.create();
     private static final String REDIS =
-            "prefix=p:&pool=2&clientName=c&connectTimeout=100&replicas=1&replicasWithin=100&retention=1000";
-    private static final String REDISSON = "pool=2&clientName=c&connectTimeout=100&retention=1000";
+            "prefix=p:&pool=2&clientName=c&connectTimeout=100&replicas=1&replicasWithin=100&retention=1000&restoreWithin=100&evictable=true";
+    private static final String REDISSON =
+            "pool=2&clientName=c&connectTimeout=100&retention=1000&restoreWithin=100&evictable=true";
     private static final String SENTINEL = "&sentinelUser=u&sentinelPassword=p";
     private static final String QUORUM = "&tokens=unfenced&nodeDeadline=100&maxTtl=60000&maxSkew=50";
     private static final String JDBC =
@@ -51,7 +52,7 @@ class DocumentedNamesTest {
             rediss+sentinel valkeys+sentinel  | //u:p@127.0.0.1:1,127.0.0.1:2/service/3?{redis}{sentinel}{tls}
             redisson                          | //u:p@127.0.0.1:1/3?{redisson}
             redissons                         | //u:p@127.0.0.1:1/3?{redisson}{tls}
-            redisson                          | {directory}/redisson.yaml?retention=1000
+            redisson                          | {directory}/redisson.yaml?retention=1000&restoreWithin=100&evictable=true
             redlock                           | //u:p@127.0.0.1:1,127.0.0.1:2,127.0.0.1:3/3?{redis}{quorum}
             redlocks                          | //u:p@127.0.0.1:1,127.0.0.1:2,127.0.0.1:3/3?{redis}{quorum}{tls}
             redlock                           | memory:a?retention=1000;memory:b;memory:c;tokens=fenced;nodeDeadline=100;maxTtl=60000;maxSkew=50

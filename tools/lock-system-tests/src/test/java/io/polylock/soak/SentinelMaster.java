@@ -36,7 +36,8 @@ final class SentinelMaster {
     }
 
     ServerControl node() {
-        return new ServerControl(servers.master().port(), this::pause, this::resume, this::kill, this::restart, this::failOver);
+        return new ServerControl(
+                servers.master().port(), this::pause, this::resume, this::kill, this::restart, this::failOver);
     }
 
     private void pause() {

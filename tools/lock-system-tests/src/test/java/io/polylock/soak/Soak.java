@@ -87,7 +87,8 @@ record Soak(long seed, Duration length) {
             List<Future<Void>> breakers = Stream.of(
                             Fault.plan(seed, store.ofServers(), store.nodes().size(), WORKERS),
                             Fault.plan(~seed, store.ofClients(), store.nodes().size(), WORKERS))
-                    .map(plan -> threads.submit(new FaultRunner(store, workers, newManagers, plan.iterator(), pastFaults, end)))
+                    .map(plan -> threads.submit(
+                            new FaultRunner(store, workers, newManagers, plan.iterator(), pastFaults, end)))
                     .toList();
             var _ = end.await(length.toNanos(), TimeUnit.NANOSECONDS);
             end.countDown();

@@ -132,7 +132,15 @@ record SoakStore(
 
     /** A store that keeps its data when it is killed. */
     private static SoakStore persistent(String backend, LockServer server, String url, ServerControl control) {
-        return new SoakStore(backend, url, List.of(control), Fault.OF_SERVERS, Fault.OF_CLIENTS, () -> true, List.of(), server::close);
+        return new SoakStore(
+                backend,
+                url,
+                List.of(control),
+                Fault.OF_SERVERS,
+                Fault.OF_CLIENTS,
+                () -> true,
+                List.of(),
+                server::close);
     }
 
     /**

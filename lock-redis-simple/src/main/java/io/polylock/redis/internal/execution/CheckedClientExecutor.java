@@ -2,6 +2,7 @@
 package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.master.Arbiter;
@@ -33,29 +34,35 @@ public final class CheckedClientExecutor implements ScriptExecutor {
 
     @Override
     public Object run(Script.Call call, QueueKind queue, Deadline deadline) {
+        return call.step().needsKnownMaster()
+                ? run(address.onAnyConnection(), call, queue, deadline)
+                : client.run(call, queue, deadline);
+    }
+
+    private Object run(RoundTrip trip, Script.Call call, QueueKind queue, Deadline deadline) {
         LeaseStep step = call.step();
-        if (!step.needsKnownMaster()) {
-            return client.run(call, queue, deadline);
+        Optional<LockBackendException> refusal = trip.refusal(step);
+        if (refusal.isPresent()) {
+            throw refusal.get();
         }
-        RoundTrip trip = address.onAnyConnection();
-        while (true) { // the client refuses a script after the deadline
-            Optional<LockBackendException> refusal = trip.refusal(step);
-            if (refusal.isPresent()) {
-                throw refusal.get();
+        List<String> check = trip.check(step);
+        RoundTrip.Result result = trip.read(step, check, client.run(call.checked(check), queue, deadline));
+        if (result.reply().isPresent()) {
+            if (step.needsConfirmation(result.reply().get())) {
+                trip.count(step, result.reply().get(), result.master());
             }
-            List<String> check = trip.check(step);
-            RoundTrip.Result result = trip.read(step, check, client.run(call.checked(check), queue, deadline));
-            if (result.reply().isPresent()) {
-                if (step.needsConfirmation(result.reply().get())) {
-                    trip.count(step, result.reply().get(), result.master());
-                }
-                return result.reply().get();
-            }
+            return result.reply().get();
+        }
+        try {
             trip.admit(result, step, this::restore, deadline);
-            if (step instanceof LeaseStep.Watch) {
-                return ReplyValues.NOTHING;
-            }
-            trip = address.expecting(result.master());
+            return step instanceof LeaseStep.Watch
+                    ? ReplyValues.NOTHING
+                    : run(address.expecting(result.master()), call, queue, deadline);
+        } catch (LockBackendException e) {
+            // The client may have sent an earlier copy of the script to the former master.
+            throw e.outcome() == Outcome.UNKNOWN
+                    ? e
+                    : new LockBackendException(Outcome.UNKNOWN, String.valueOf(e.getMessage()), e);
         }
     }
 

@@ -32,16 +32,18 @@ final class QuorumScripts {
             -- A restart may have lost the last writes. So the data counts from it, unless the former process has kept each write.
             -- The process key has the id of the process, or DURABLE. Data without that key stays as old as it is.
             local DURABLE = 'durable'
+            local stored = read(incarnation_key)
+            local stored_since = stored and string.match(stored, '^[%w-]+ (%d+)$')
+            if stored and not stored_since then
+              return FOREIGN_INCARNATION
+            end
             local info = redis.pcall('info', 'server')
             local process, uptime = string.match(type(info) == 'string' and info or '', 'run_id:(%x+).*uptime_in_seconds:(%-?%d+)')
             local former = read(process_key)
             if process and former and former ~= process and former ~= DURABLE then
               local time = redis.call('time')
               local start = (time[1] - math.max(0, uptime - 1)) * 1000000 + time[2]
-              local id, since = incarnation(incarnation_key, new_id, start)
-              if id then
-                redis.call('set', incarnation_key, new_id .. ' ' .. text(math.max(since, start)))
-              end
+              redis.call('set', incarnation_key, new_id .. ' ' .. text(math.max(stored_since or 0, start)))
             end
             if persistence == DURABLE or (persistence == '' and former == DURABLE) then
               process = DURABLE

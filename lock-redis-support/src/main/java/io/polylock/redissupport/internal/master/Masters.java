@@ -108,11 +108,13 @@ public final class Masters {
             master.adopted();
             return master;
         }
-        // A master also takes a new id when it gets its first replica, and an hour after it has lost the last one.
-        Optional<Master> same = byId.reversed().values().stream()
-                .filter(known -> facts.formerId().isEmpty() && known.process().equals(facts.process()))
-                .findFirst();
         Optional<Master> predecessor = Optional.ofNullable(byId.get(facts.formerId()));
+        // A process keeps its data and takes a new id when it gets its first replica, an hour after it has lost the
+        // last one, and when it
+        // becomes a master again without having reached another.
+        Optional<Master> same = (facts.formerId().isEmpty() ? byId.reversed().values().stream() : predecessor.stream())
+                .filter(known -> known.process().equals(facts.process()))
+                .findFirst();
         same.ifPresent(known -> master.confirmations.inheritFrom(known.confirmations));
         same.or(() -> predecessor).ifPresent(known -> master.pauseFor(known.remainingPause()));
         if (same.isEmpty() && mayLackLeases(facts, predecessor, last)) {

@@ -118,8 +118,7 @@ public final class RoundTrip {
         }
         Master master = expected.get();
         boolean mayRun = master.isAnonymous() || !master.confirmations.isInDoubt();
- return mayRun && master.replicas().permitsWait() ? waitFor(master, deadline)
-                : Optional.empty();
+        return mayRun && master.replicas().permitsWait() ? waitFor(master, deadline) : Optional.empty();
     }
 
     /** The WAIT for the replicas of a master. It leaves half of the time to the arbiter. */

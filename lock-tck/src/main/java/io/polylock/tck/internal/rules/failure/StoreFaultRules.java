@@ -191,9 +191,13 @@ public abstract class StoreFaultRules extends RuleGroup {
         faults().restartEmpty();
         environment().awaitAnswer(other);
 
-        if (!environment().isFree(other, lease.lockName())) { // the backend has written the lease back before another owner came
+        if (!environment()
+                .isFree(other, lease.lockName())) { // the backend has written the lease back before another owner came
             var _ = lease.release();
-            time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment().isFree(other, lease.lockName()));
+            time().eventually(
+                            "the lock is free",
+                            TestTime.TIMEOUT,
+                            () -> environment().isFree(other, lease.lockName()));
             var _ = acquireAsSuccessor(other, lease);
             return;
         }

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redissupport.internal.master;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.polylock.memory.VirtualClock;
+import io.polylock.spi.support.BackendThreads;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** When a new master leads to a pause, and whom the sentinels confirm. */
+class MastersTest {
+
+    private static final Duration LONG = Duration.ofHours(1);
+
+    private final VirtualClock clock = new VirtualClock();
+    private final Masters masters = new Masters(new BackendThreads("test", clock));
+    private final MasterAddress address =
+            new MasterAddress(masters, Arbiter.NONE, () -> "Redis", Optional.of(Duration.ofSeconds(1)));
+
+    @Test
+    void aFirstMasterNeedsNoPauseHoweverYoung() {
+        assertThat(see("a", "", Duration.ZERO).remainingPause()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"600, 59, 3", "600, 61, 0", "30, 20, 3", "30, 3600, 3"})
+    void anotherServerNeedsAPauseIfItIsYoungOrHasJustReplacedTheLast(long silence, long uptime, long pause) {
+        see("a", "", LONG);
+        clock.advance(Duration.ofSeconds(silence));
+        assertThat(see("b", "", Duration.ofSeconds(uptime)).remainingPause()).hasSeconds(pause);
+    }
+
+    @Test
+    void aPromotedReplicaNeedsAPauseOnlyAfterALeaseThatNoReplicaHad() {
+        see("a", "", LONG);
+        Master promoted = see("b", "a", LONG);
+        assertThat(promoted.remainingPause()).isZero();
+        promoted.replicas().leaseCounted();
+        assertThat(see("c", "b", LONG).remainingPause()).hasSeconds(3);
+    }
+
+    /** Since Redis 7 it names its former id, as a promoted replica does. */
+    @Test
+    void aMasterThatRestartsFromASnapshotNeedsAPause() {
+        see("a", "", LONG);
+        clock.advance(Duration.ofSeconds(5));
+        assertThat(see("b", "a", Duration.ofSeconds(2)).remainingPause()).hasSeconds(3);
+    }
+
+    @Test
+    void aMasterThatWasSeenBeforeNeedsNoFurtherPause() {
+        see("a", "", LONG);
+        see("b", "", LONG);
+        clock.advance(Duration.ofSeconds(3));
+        assertThat(List.of(see("a", "", LONG), see("b", "", LONG)))
+                .map(Master::remainingPause)
+                .containsOnly(Duration.ZERO);
+    }
+
+    @Test
+    void theNumberOfReplicasDoesNotFallByItselfAndDoesNotRiseSoonAfterAMiss() {
+        Replicas replicas = see("a", "", LONG).replicas();
+        replicas.see(2);
+        replicas.see(1);
+        assertThat(replicas.required()).isEqualTo(2);
+        replicas.lowerTo(0);
+        replicas.see(1);
+        assertThat(replicas.toAwait()).isZero();
+        clock.advance(Duration.ofSeconds(10));
+        replicas.see(1);
+        assertThat(replicas.toAwait()).isOne();
+    }
+
+    /** Each view is the process that a sentinel knows, its epoch, its flags and whether it reaches a quorum. There are three sentinels. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a 1 master true; a 1 master true                                       | 3 | true
+            a 1 master true                                                        | 3 | false
+            a 1 master true; a 1 master,s_down true                                | 3 | false
+            a 1 master true; a 1 master true; a 1 master,failover_in_progress true | 3 | false
+            a 1 master true; a 1 master true; b 2 master true                      | 3 | false
+            a 1 master true; a 1 master true; b 0 master,o_down true               | 3 | true
+            b 1 master true; b 1 master true                                       | 3 | false
+            a 1 master true                                                        | 1 | true
+            a 1 master false                                                       | 1 | false
+            """)
+    void mostSentinelsMustReachTheMasterAndNoneMayReplaceIt(String answers, int asked, String confirmed) {
+        List<SentinelView> views = Stream.of(answers.split("; ", -1))
+                .map(answer -> answer.split(" ", -1))
+                .map(words -> new SentinelView(
+                        Map.of(
+                                "runid",
+                                words[0],
+                                "config-epoch",
+                                words[1],
+                                "flags",
+                                words[2],
+                                "num-other-sentinels",
+                                "2"),
+                        Boolean.parseBoolean(words[3])))
+                .toList();
+        assertThat(SentinelView.confirm(see("a", "", LONG), views, asked)).isEqualTo(Boolean.parseBoolean(confirmed));
+    }
+
+    private Master see(String id, String formerId, Duration uptime) {
+        return address.see(new ServerFacts("# Server\r\nrun_id:" + id + "\r\nuptime_in_seconds:" + uptime.toSeconds()
+                + "\r\nmaster_replid:" + id + "\r\nmaster_replid2:" + formerId + "\r\n"));
+    }
+}
