@@ -5,7 +5,8 @@ import io.polylock.redisson.internal.config.OwnedRedissonClient;
 import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.spi.LockBackend;
-import io.polylock.spi.support.Retention;
+import io.polylock.redissupport.internal.UrlOptions;
+import io.polylock.spi.BackendUrl;
 import io.polylock.tck.LockBackendTck;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,7 +47,7 @@ class RedissonSentinelTckIT extends LockBackendTck {
     protected LockBackend createBackend() {
         try {
             return RedissonLockBackend.owning(
-                    new OwnedRedissonClient(Config.fromYAML(file.toFile())), url, Retention.DEFAULT);
+                    new OwnedRedissonClient(Config.fromYAML(file.toFile())), url, new UrlOptions(BackendUrl.parse(url)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
