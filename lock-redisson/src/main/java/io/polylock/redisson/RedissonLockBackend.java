@@ -9,7 +9,6 @@ import io.polylock.redisson.internal.config.OwnedRedissonClient;
 import io.polylock.redisson.internal.config.RedissonVersion;
 import io.polylock.redisson.internal.execution.CheckedRequests;
 import io.polylock.redisson.internal.execution.MasterAddresses;
-import io.polylock.redisson.internal.execution.RedissonArbiters;
 import io.polylock.redisson.internal.execution.ScriptExecutor;
 import io.polylock.redisson.internal.execution.ScriptQueues;
 import io.polylock.redisson.internal.execution.ScriptQueues.Kind;
@@ -97,9 +96,8 @@ public final class RedissonLockBackend implements LockBackend {
         this.executor = new ScriptExecutor(internals, threads, name);
         this.masters = new Masters(threads);
         this.calls = new ScriptCalls(internals, retention);
-        RedissonArbiters arbiters = new RedissonArbiters(internals, new TopologyQueries(client), threads, name);
         this.checked = new CheckedRequests(
-                internals, executor, calls, new MasterAddresses(internals, executor, masters, arbiters));
+                internals, executor, calls, new MasterAddresses(internals, executor, masters, new TopologyQueries(client), threads));
         masters.leases()
                 .connect(
                         (lock, step, deadline) -> checked.run(

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.RedisServer;
@@ -24,16 +27,35 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.args.ClientPauseMode;
 
 /** Forms batches on a client with two connections to each master, where one acquire request keeps the following ones in the queue. */
-record Batches(LockBackend backend) {
+final class Batches {
 
     static final Duration LIMIT = Duration.ofSeconds(20);
+
+    private final LockBackend backend;
+    private final Map<LockRequest, CompletableFuture<Acquisition>> sent = new LinkedHashMap<>();
+
+    Batches(LockBackend backend) {
+        this.backend = backend;
+    }
 
     CompletableFuture<Acquisition> acquire(String name) {
         return acquire(fresh(name).withAnswerWithin(LIMIT));
     }
 
     CompletableFuture<Acquisition> acquire(LockRequest request) {
-        return requests().tryAcquire(request).toCompletableFuture();
+        CompletableFuture<Acquisition> answer = requests().tryAcquire(request).toCompletableFuture();
+        sent.put(request, answer);
+        return answer;
+    }
+
+    /** Ends the leases. The backend then stops asking their masters, which would occupy a connection of a later batch. */
+    void releaseAll() {
+        sent.forEach((request, answer) -> {
+            if (answer.handle((acquisition, _) -> acquisition instanceof Acquisition.Granted).join()) {
+                var _ = answered(() -> backend.release(request));
+            }
+        });
+        sent.clear();
     }
 
     List<CompletableFuture<Acquisition>> acquireAll(String prefix, int count) {

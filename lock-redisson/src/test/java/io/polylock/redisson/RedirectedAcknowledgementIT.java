@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import static io.polylock.servers.testing.Eventually.until;
+import static io.polylock.servers.testing.TestRequests.answered;
+import static io.polylock.redisson.Confirmation.grantElsewhere;
+import static io.polylock.redisson.Confirmation.assertUnconfirmed;
 import static io.polylock.servers.testing.HastyRequests.fresh;
-import static io.polylock.servers.testing.TestRequests.failure;
-import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -57,10 +59,10 @@ class RedirectedAcknowledgementIT {
                 List<LockRequest> leases = NAMES.stream()
                         .map(name -> fresh(name).withAnswerWithin(LIMIT))
                         .toList();
-                leases.forEach(lease -> granted(backend, lease));
                 cluster.masters().forEach(RedisServer::awaitAcknowledgingReplicas);
+                grantElsewhere(client, leases.toArray(LockRequest[]::new));
                 for (LockRequest lease : leases) {
-                    assertThat(backend.renew(lease)).isEqualTo(Ownership.HELD);
+                    assertThat(answered(() -> backend.renew(lease))).isEqualTo(Ownership.HELD);
                 }
                 Sharding sharding = backend.feature(Sharding.class).orElseThrow();
                 assertThat(Stream.of("a", "b", "c", "{a}1")
@@ -73,19 +75,22 @@ class RedirectedAcknowledgementIT {
                 LockRequest moved = leases.get(0);
                 RedisServer former = cluster.ownerOf("a");
                 String staying = lockOn(former, cluster);
-                RedisServer replica = cluster.replicaOf(cluster.strangerTo("a"));
+                RedisServer target = cluster.strangerTo("a");
 
                 SlotMigration migration = cluster.beginMigration("a");
                 migration.moveKeys();
-                assertNeedsReplica(backend, moved, replica); // ASK
+                assertNeedsReplica(backend, moved, cluster, target); // ASK
                 List<CompletableFuture<Acquisition>> asked =
                         batches.together(former, staying + "1", () -> batches.acquireAll("{a}asked", 3));
                 assertThat(asked)
                         .map(Batches::outcome)
                         .containsOnly(Outcome.NOT_APPLIED); // TRYAGAIN: their keys do not exist yet
+                batches.releaseAll();
                 migration.finish();
-                assertNeedsReplica(backend, moved, replica); // MOVED
-                assertBatchNeedsBothReplicas(batches, former, staying, replica);
+                assertNeedsReplica(backend, moved, cluster, target); // MOVED
+                assertBatchNeedsBothReplicas(batches, former, staying, cluster, target);
+                assertThat(answered(() -> backend.renew(moved))).isEqualTo(Ownership.HELD);
+                batches.releaseAll();
                 assertRefusedScriptIsNotSentAgain(batches, former, staying);
             } finally {
                 client.shutdown();
@@ -101,27 +106,27 @@ class RedirectedAcknowledgementIT {
             return queued;
         });
         late.forEach(each -> token(each.join()));
+        batches.releaseAll();
     }
 
     private static void assertBatchNeedsBothReplicas(
-            Batches batches, RedisServer former, String staying, RedisServer newReplica) {
+            Batches batches, RedisServer former, String staying, RedisCluster cluster, RedisServer target) {
         batches.together(former, staying + "2", () -> batches.acquireAll("{a}moved", 3))
                 .forEach(each -> token(each.join()));
-        newReplica.pause();
-        try {
+        batches.releaseAll();
+        withoutReplicaAndArbiter(cluster, target, () -> {
             List<CompletableFuture<Acquisition>> mixed = batches.together(
                     former, staying + "3", () -> List.of(batches.acquire("{a}alone"), batches.acquire(staying + "4")));
 
-            assertThat(Batches.failureOf(mixed.get(0))).hasMessageContaining("no replica of");
+            assertUnconfirmed(Outcome.UNKNOWN, Batches.failureOf(mixed.get(0)));
             token(mixed.get(1).join());
-        } finally {
-            newReplica.resume();
-        }
+        });
     }
 
     private static void assertRefusedScriptIsNotSentAgain(Batches batches, RedisServer former, String staying) {
         try (Jedis operator = new Jedis(former.host(), former.port())) {
-            operator.aclSetUser("default", "resetkeys", "~*permitted");
+            operator.configResetStat();
+            operator.aclSetUser("default", "resetkeys", "~*permitted", "~polylock?{*}");
             List<CompletableFuture<Acquisition>> mixed = batches.together(
                     former,
                     staying + "permitted",
@@ -143,17 +148,23 @@ class RedirectedAcknowledgementIT {
                 .orElseThrow();
     }
 
-    private static void assertNeedsReplica(LockBackend backend, LockRequest lease, RedisServer replica) {
-        replica.pause();
-        try {
-            assertThat(List.of(failure(() -> backend.renew(lease)), failure(() -> backend.tryAcquire(lease))))
-                    .allSatisfy(failure -> {
-                        assertThat(failure).hasMessageContaining("no replica of");
-                        assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
-                    });
-        } finally {
-            replica.resume();
+    private static void assertNeedsReplica(LockBackend backend, LockRequest lease, RedisCluster cluster, RedisServer master) {
+        for (Runnable request : List.<Runnable>of(() -> backend.renew(lease), () -> backend.tryAcquire(lease))) {
+            withoutReplicaAndArbiter(cluster, master, () -> assertUnconfirmed(Outcome.UNKNOWN, request));
+            assertThat(answered(() -> backend.renew(lease))).isEqualTo(Ownership.HELD);
         }
-        assertThat(backend.renew(lease)).isEqualTo(Ownership.HELD);
+    }
+
+    /** A request to this master then counts only if the backend takes the answer of another replica for that of its own. */
+    private static void withoutReplicaAndArbiter(RedisCluster cluster, RedisServer master, Runnable requests) {
+        cluster.masters().forEach(each -> each.ask("ACL", "SETUSER", "default", "-cluster"));
+        cluster.replicaOf(master).pause();
+        try {
+            requests.run();
+        } finally {
+            cluster.replicaOf(master).resume();
+            until(LIMIT, () -> master.ask("INFO", "replication").getFirst().contains(",lag=0"));
+            cluster.masters().forEach(each -> each.ask("ACL", "SETUSER", "default", "+cluster"));
+        }
     }
 }

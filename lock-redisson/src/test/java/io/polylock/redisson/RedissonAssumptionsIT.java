@@ -233,8 +233,8 @@ class RedissonAssumptionsIT {
         assertThat(internals.key(new LockName("orders/42"))).isEqualTo("orders/42");
         assertThat(internals.isSharded()).isFalse();
         assertThat(internals.checksReplicas())
-                .as("with one server there are no replicas to check")
-                .isFalse();
+                .as("checkLockSyncedSlaves is on by default")
+                .isTrue();
         assertThat(internals.slotsOfMasters()).hasSize(1);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import static io.polylock.redisson.Confirmation.introduce;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.failure;
@@ -53,8 +54,7 @@ class RedissonRecoveryIT {
         config.useSingleServer().setAddress(balancer.url()).setConnectionMinimumIdleSize(CONNECTIONS);
         client = Redisson.create(config);
         backend = RedissonLockBackend.of(client);
-        granted(backend, fresh("connected"));
-        until(LIMIT, () -> operator.clientList().contains("cmd=info")); // the check of the eviction policy has ended
+        introduce(backend, "connected");
     }
 
     @AfterEach
@@ -77,7 +77,10 @@ class RedissonRecoveryIT {
 
             assertThat(failure(() -> backend.tryAcquire(fresh("refused")))).hasMessageContaining(error);
 
-            token(backend.tryAcquire(fresh("moved")));
+            assertThat(failure(() -> backend.tryAcquire(fresh("moved"))))
+                    .as("the next request reaches the new master, which waits for the holders")
+                    .hasMessageContaining("has restarted or was replaced");
+            granted(backend, fresh("moved"));
         }
     }
 

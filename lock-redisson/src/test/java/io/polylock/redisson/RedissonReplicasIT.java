@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import static io.polylock.servers.testing.TestRequests.granted;
+import static io.polylock.redisson.Confirmation.introduce;
+import static io.polylock.redisson.Confirmation.grantElsewhere;
+import static io.polylock.redisson.Confirmation.assertUnconfirmed;
 import static io.polylock.servers.testing.HastyRequests.ANSWER_WITHIN;
 import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import java.util.List;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
@@ -31,7 +37,7 @@ import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 
-/** With {@code checkLockSyncedSlaves} a lease counts only after a replica has acknowledged it, as for an {@code RLock}. */
+/** With {@code checkLockSyncedSlaves} a lease counts after the replicas have acknowledged it, or the sentinels confirm the master. */
 @Tag("failover")
 @Timeout(120)
 class RedissonReplicasIT {
@@ -61,39 +67,53 @@ class RedissonReplicasIT {
         sentinels.close();
     }
 
-    @Test
-    void withoutAnAcknowledgementTheOutcomeIsUnknown() throws Exception {
+    /** Without the sentinels, nothing can tell a silent replica from one that has replaced the master. */
+    private void silenceReplicaAndSentinels() {
+        sentinels.sentinels().forEach(RedisServer::kill);
+        sentinels.replica().pause();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"grant", "renewal", "hand-over", "release"})
+    void withoutAnAcknowledgementAndAConfirmationTheOutcomeIsUnknown(String step) throws Exception {
+        sentinels.master().awaitAcknowledgingReplicas();
         try (RedissonLockBackend backend = RedissonLockBackend.of(client)) {
             LockRequest held = fresh("held");
-            LockRequest heir = fresh("held");
-            token(backend.tryAcquire(held));
-            assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
+            grantElsewhere(client, held);
             assertThat(isOnReplica("held")).isTrue();
+            introduce(backend, "first");
 
-            sentinels.replica().pause();
+            silenceReplicaAndSentinels();
 
-            assertUnacknowledged(() -> backend.tryAcquire(fresh("wanted")));
-            assertUnacknowledged(() -> backend.renew(held));
-            assertUnacknowledged(
-                    () -> backend.feature(Handover.class).orElseThrow().handOver(held.owner(), heir));
+            assertUnconfirmed(Outcome.UNKNOWN, () -> {
+                var _ = switch (step) {
+                    case "grant" -> backend.tryAcquire(fresh("wanted"));
+                    case "renewal" -> backend.renew(held);
+                    case "hand-over" -> backend.feature(Handover.class).orElseThrow().handOver(held.owner(), fresh("held"));
+                    default -> backend.release(held);
+                };
+            });
 
             sentinels.replica().resume();
-            assertThat(backend.renew(heir)).isEqualTo(Ownership.HELD);
-            assertThat(backend.release(heir)).isEqualTo(Ownership.HELD);
+            sentinels.sentinels().forEach(RedisServer::restart);
+            granted(backend, fresh("later"));
         }
     }
 
+    /** The master gets no script while it is in doubt, so the undo arrives after that. */
     @Test
     void aManagerUndoesAGrantThatNoReplicaAcknowledged() throws Exception {
+        sentinels.master().awaitAcknowledgingReplicas();
         try (LockManager locks = LockManager.of(RedissonLockBackend.of(client))) {
             locks.lock("warm").acquire(ANSWER_WITHIN).close();
-            sentinels.replica().pause();
+            silenceReplicaAndSentinels();
 
             // one attempt, because a second one can overtake the undo and find the lock taken
             assertUnacknowledged(locks.lock("undone")::tryAcquire);
 
+            sentinels.sentinels().forEach(RedisServer::restart);
             Eventually.until(
-                    Duration.ofSeconds(20), () -> !client.getLock("undone").isLocked());
+                    Duration.ofSeconds(20), () -> sentinels.master().ask("EXISTS", "undone").equals(List.of("0")));
         }
     }
 
@@ -126,11 +146,12 @@ class RedissonReplicasIT {
     void withoutTheCheckLeasesCountWithoutAcknowledgement() throws Exception {
         RedissonClient unchecked = client(Topologies.withoutReplicaCheck(Topologies.of(sentinels)));
         try (RedissonLockBackend backend = RedissonLockBackend.of(unchecked)) {
-            sentinels.replica().pause();
+            silenceReplicaAndSentinels();
             LockRequest held = fresh("unchecked");
             token(backend.tryAcquire(held));
             assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
             assertThat(backend.release(held)).isEqualTo(Ownership.HELD);
+            assertThat(sentinels.master().ask("INFO", "commandstats").getFirst()).doesNotContain("cmdstat_wait");
         } finally {
             unchecked.shutdown();
         }
@@ -139,8 +160,7 @@ class RedissonReplicasIT {
     private static void assertUnacknowledged(ThrowingCallable request) {
         assertThatExceptionOfType(LockBackendException.class)
                 .isThrownBy(request)
-                .withMessageContaining("as checkLockSyncedSlaves requires")
-                .satisfies(failure -> assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN));
+                .satisfies(failure -> assertUnconfirmed(Outcome.UNKNOWN, failure));
     }
 
     private boolean isOnReplica(String name) throws IOException {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
@@ -91,6 +92,9 @@ class RedissonRestrictedIT {
             service.replica.pause();
 
             assertUnacknowledged(backend);
+
+            service.replica.resume();
+            granted(backend, fresh("later").withAnswerWithin(Duration.ofSeconds(5)));
         }
     }
 
@@ -121,7 +125,7 @@ class RedissonRestrictedIT {
     private static void assertUnacknowledged(RedissonLockBackend backend) {
         assertThatExceptionOfType(LockBackendException.class)
                 .isThrownBy(() -> backend.tryAcquire(fresh("unacknowledged")))
-                .withMessageContaining("no replica of")
+                .withMessageContaining("may have been replaced")
                 .satisfies(failure -> assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN));
     }
 
@@ -138,7 +142,7 @@ class RedissonRestrictedIT {
     }
 
     @Test
-    void withoutWaitLeasesCountWithoutAcknowledgementAndTheLogWarnsOnce() {
+    void withoutWaitLeasesCountWithoutAcknowledgementAndTheLogWarnsOnceOfEachCommand() {
         try (LogCapture warnings = LogCapture.of(Level.WARNING);
                 Service service = Service.without("-wait", "-info");
                 RedissonLockBackend backend = RedissonLockBackend.of(service.client)) {
@@ -150,10 +154,9 @@ class RedissonRestrictedIT {
                 assertThat(backend.release(held)).isEqualTo(Ownership.HELD);
             }
             assertThat(warnings.messages())
-                    .singleElement()
-                    .asString()
-                    .contains("a failover may lose them")
-                    .contains("WAIT");
+                    .satisfiesExactly(
+                            info -> assertThat(info).contains("may lose locks", "permit INFO"),
+                            wait -> assertThat(wait).contains("a failover may lose", "+wait"));
         }
     }
 }

@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import static io.polylock.servers.testing.TestRequests.granted;
+import static io.polylock.redisson.Confirmation.introduce;
+import static io.polylock.redisson.Confirmation.grantElsewhere;
+import static io.polylock.redisson.Confirmation.assertUnconfirmed;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
-import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.polylock.servers.ServerProxy;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockMode;
 import io.polylock.servers.RedisServer;
@@ -46,6 +52,8 @@ class ReplicaAcknowledgementIT {
     private final RedisServer master = RedisServer.start(RedisServerOptions.DEFAULTS);
     private final RedisServer replica = RedisServer.start(
             RedisServerOptions.DEFAULTS.withConfigLine("replicaof " + master.host() + " " + master.port()));
+    private final RedisServer successor = RedisServer.start();
+    private final ServerProxy address = ServerProxy.to(master);
     private final Jedis operator = new Jedis(master.host(), master.port());
     private final LockRequest held = fresh("held");
     private RedissonClient client;
@@ -56,14 +64,15 @@ class ReplicaAcknowledgementIT {
         master.awaitAcknowledgingReplicas();
         Config config = new Config().setNettyThreads(2);
         config.useMasterSlaveServers()
-                .setMasterAddress(master.url())
+                .setMasterAddress(address.url())
                 .addSlaveAddress(replica.url())
                 .setMasterConnectionPoolSize(2)
-                .setMasterConnectionMinimumIdleSize(1)
+                .setMasterConnectionMinimumIdleSize(2)
                 .setSlaveConnectionMinimumIdleSize(1);
         client = Redisson.create(config);
         backend = RedissonLockBackend.of(client);
-        token(answered(() -> backend.tryAcquire(held)));
+        grantElsewhere(client, held);
+        introduce(backend, "first");
         assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
     }
 
@@ -72,8 +81,16 @@ class ReplicaAcknowledgementIT {
         backend.close();
         client.shutdown();
         operator.close();
+        address.close();
+        successor.close();
         replica.close();
         master.close();
+    }
+
+    /** The open connections stay with the master. */
+    private void replaceMaster() {
+        replica.pause();
+        address.redirectTo(successor);
     }
 
     @Test
@@ -85,9 +102,42 @@ class ReplicaAcknowledgementIT {
         token(backend.feature(Handover.class).orElseThrow().handOver(held.owner(), fresh("held")));
 
         operator.scriptFlush();
+        replaceMaster();
+        assertUnconfirmed(Outcome.UNKNOWN, () -> backend.tryAcquire(fresh("alone")));
+    }
+
+    /** Unlike a grant, a release cannot be repeated with a WAIT. */
+    @Test
+    void aReleaseWhoseScriptWasFlushedNeedsAReplica() {
+        operator.scriptFlush();
+        replaceMaster();
+
+        assertUnconfirmed(Outcome.UNKNOWN, () -> backend.release(held));
+    }
+
+    @Test
+    void aMasterWhoseReplicaHangsGoesOnIfANewConnectionLeadsToIt() {
         replica.pause();
-        assertThat(failure(() -> backend.tryAcquire(fresh("alone").withAnswerWithin(LIMIT))))
-                .hasMessageContaining("no replica of");
+
+        token(backend.tryAcquire(fresh("alone")));
+
+        operator.configResetStat();
+        assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
+        assertThat(backend.release(held)).isEqualTo(Ownership.HELD);
+        assertThat(operator.info("commandstats")).doesNotContain("cmdstat_wait");
+    }
+
+    @Test
+    void aClientOfASingleServerWaitsForItsReplicaToo() {
+        try (LockBackend single = RedissonFixture.openPatiently(address.url())) {
+            introduce(single, "first");
+
+            replaceMaster();
+
+            assertUnconfirmed(Outcome.UNKNOWN, () -> single.tryAcquire(fresh("alone")));
+            granted(single, fresh("moved"));
+            assertThat(successor.ask("EXISTS", "moved")).containsExactly("1");
+        }
     }
 
     @Test
@@ -97,39 +147,38 @@ class ReplicaAcknowledgementIT {
 
         batches.together(master, "occupier", () -> batches.acquireAll("n", 10)).forEach(each -> token(each.join()));
         assertThat(operator.info("commandstats")).contains("cmdstat_wait:calls=2,");
+        batches.releaseAll();
 
-        replica.pause();
+        replaceMaster();
         List<CompletableFuture<Acquisition>> alone =
                 batches.together(master, "held", () -> batches.acquireAll("alone", 10));
-        assertThat(backend.release(held)).isEqualTo(Ownership.HELD);
-        assertThat(alone).map(Batches::failureOf).allSatisfy(failure -> {
-            assertThat(failure).hasMessageContaining("no replica of");
-            assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
-        });
+        assertThat(alone).map(Batches::failureOf).allSatisfy(failure -> assertUnconfirmed(Outcome.UNKNOWN, failure));
     }
 
-    @Test
-    void aReplicaMustAcknowledgeTheGrantAndTheRenewalOfAReaderButNotItsRelease() {
+    @ParameterizedTest
+    @ValueSource(strings = {"grant", "renewal", "release"})
+    void aReplicaMustAcknowledgeEachStepOfAReader(String step) {
         Readers readers = new Readers(backend);
-        LockRequest reader = fresh("read").withAnswerWithin(LIMIT);
-        token(readers.tryAcquire(reader));
-        assertThat(readers.renew(reader)).isEqualTo(Ownership.HELD);
+        LockRequest reader = fresh("read").withMode(LockMode.READ);
+        grantElsewhere(client, reader);
 
-        replica.pause();
+        replaceMaster();
 
-        assertThat(List.of(
-                        failure(() -> readers.tryAcquire(fresh("read").withAnswerWithin(LIMIT))),
-                        failure(() -> readers.renew(reader))))
-                .allSatisfy(failure -> assertThat(failure).hasMessageContaining("no replica of"));
-        readers.holdBackReaders(reader);
-        assertThat(readers.release(reader)).isEqualTo(Ownership.HELD);
+        readers.holdBackReaders(fresh("other"));
+        assertUnconfirmed(Outcome.UNKNOWN, () -> {
+            var _ = switch (step) {
+                case "grant" -> readers.tryAcquire(fresh("read"));
+                case "renewal" -> readers.renew(reader);
+                default -> readers.release(reader);
+            };
+        });
     }
 
     @Test
     void oneWaitServesABatchOfRenewalsAndNoneCountsWithoutIt() {
         BatchRenewal renewal = backend.feature(BatchRenewal.class).orElseThrow();
         LockRequest reader = fresh("read").withMode(LockMode.READ);
-        token(backend.tryAcquire(reader));
+        grantElsewhere(client, reader);
         List<LockRequest> leases = List.of(held, reader);
         RenewResult renewed = new RenewResult.Answered(Ownership.HELD);
         operator.scriptFlush();
@@ -139,13 +188,13 @@ class ReplicaAcknowledgementIT {
         assertThat(renewal.renewAll(leases)).containsExactly(renewed, renewed);
         assertThat(operator.info("commandstats")).contains("cmdstat_wait:calls=1,");
 
-        replica.pause();
+        replaceMaster();
         assertThat(renewal.renewAll(leases))
                 .hasSize(2)
                 .allSatisfy(result -> assertThat(result)
                         .isInstanceOfSatisfying(
                                 RenewResult.Failed.class,
-                                failed -> assertThat(failed.failure()).hasMessageContaining("no replica of")));
+                                failed -> assertUnconfirmed(Outcome.UNKNOWN, failed.failure())));
     }
 
     @Test

@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static io.polylock.servers.testing.TestRequests.answered;
+import static io.polylock.redisson.Confirmation.introduce;
+import static io.polylock.redisson.Confirmation.grantElsewhere;
+import static io.polylock.redisson.Confirmation.assertUnconfirmed;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
-import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.LockBackendException;
+import org.redisson.config.SentinelServersConfig;
+import java.util.function.Consumer;
+import io.polylock.LockMode;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.servers.RedisSentinels;
@@ -19,7 +25,6 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -48,16 +53,22 @@ class SentinelCheckIT {
     private LockBackend backend;
 
     private void connect(int scanMillis) {
+        connect(config -> config.setScanInterval(scanMillis));
+    }
+
+    private void connect(Consumer<SentinelServersConfig> settings) {
+        servers.master().awaitAcknowledgingReplicas();
         Config config = new Config().setNettyThreads(2);
         config.useSentinelServers()
                 .setMasterName(RedisSentinels.SERVICE)
                 .addSentinelAddress(servers.sentinels().get(0).url())
-                .setScanInterval(scanMillis)
                 .setMasterConnectionMinimumIdleSize(1)
                 .setSlaveConnectionMinimumIdleSize(1);
+        settings.accept(config.useSentinelServers());
         client = Redisson.create(config);
         backend = RedissonLockBackend.of(client);
-        granted(backend, held);
+        grantElsewhere(client, held);
+        introduce(backend, "first");
     }
 
     @AfterEach
@@ -91,17 +102,15 @@ class SentinelCheckIT {
     }
 
     @Test
-    void aReleaseOfAReaderIsCheckedAndNeedsNoReplica() {
+    void aReleaseOfAReaderIsCheckedToo() {
         connect(NEVER);
         Readers readers = new Readers(backend);
-        List<LockRequest> members =
-                List.of(fresh("read").withAnswerWithin(LIMIT), fresh("read").withAnswerWithin(LIMIT));
-        members.forEach(member -> token(readers.tryAcquire(member)));
-        assertThat(readers.release(members.get(0))).isEqualTo(Ownership.HELD);
+        LockRequest reader = fresh("read").withMode(LockMode.READ);
+        grantElsewhere(client, reader);
 
         servers.changePlaces();
 
-        assertUnconfirmed(Outcome.UNKNOWN, () -> readers.release(members.get(1)));
+        assertUnconfirmed(Outcome.UNKNOWN, () -> readers.release(reader));
     }
 
     @Test
@@ -116,7 +125,7 @@ class SentinelCheckIT {
                 LIMIT,
                 () -> internals.masterAddress("held").orElseThrow().getPort()
                         == servers.replica().port());
-        assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
+        assertThat(answered(() -> backend.renew(held))).isEqualTo(Ownership.HELD);
         servers.sentinels().get(0).pause();
 
         try (LockBackend another = RedissonLockBackend.of(client)) {
@@ -141,6 +150,32 @@ class SentinelCheckIT {
     }
 
     @Test
+    void aMasterWhoseReplicaDiesGoesOn() {
+        connect(NEVER);
+
+        servers.replica().kill();
+
+        token(backend.tryAcquire(fresh("new")));
+        assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
+        assertThat(backend.release(held)).isEqualTo(Ownership.HELD);
+    }
+
+    /** The client knows only one sentinel. The others may be replacing the master behind a partition. */
+    @Test
+    void theOnlySentinelOfAClientConfirmsTheMasterWhileItReachesAQuorum() {
+        connect(config -> config.setSentinelsDiscovery(false).setCheckSentinelsList(false).setScanInterval(NEVER));
+        killReplica();
+        assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
+
+        servers.sentinels().stream().skip(1).forEach(RedisServer::kill);
+        RedisServer alone = servers.sentinels().getFirst();
+        until(LIMIT, () -> catchThrowable(() -> alone.ask("SENTINEL", "CKQUORUM", RedisSentinels.SERVICE)) != null);
+
+        assertUnconfirmed(Outcome.UNKNOWN, () -> backend.tryAcquire(fresh("first")));
+        assertUnconfirmed(Outcome.NOT_APPLIED, () -> backend.renew(held));
+    }
+
+    @Test
     void sentinelsThatForbidTheQuestionDoNotPreventGrants() {
         connect(NEVER);
         servers.sentinels().forEach(each -> ask(each, sentinel -> sentinel.aclSetUser("default", "-sentinel")));
@@ -159,12 +194,6 @@ class SentinelCheckIT {
     private void killReplica() {
         servers.replica().kill();
         until(LIMIT, () -> ask(servers.master(), Jedis::info).contains("connected_slaves:0"));
-    }
-
-    private static void assertUnconfirmed(Outcome outcome, Runnable request) {
-        LockBackendException failure = failure(request);
-        assertThat(failure).hasMessageContaining("the sentinels do not confirm");
-        assertThat(failure.outcome()).isEqualTo(outcome);
     }
 
     private static boolean hasKey(RedisServer server, String key) {

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import static io.polylock.redisson.Confirmation.introduce;
+import static io.polylock.redisson.Confirmation.grantElsewhere;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.LockMode;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
@@ -60,7 +63,8 @@ class SharedRoundTripsIT {
 
     @BeforeEach
     void loadScript() {
-        granted(backend, held);
+        grantElsewhere(client, held);
+        introduce(backend, "first");
     }
 
     @AfterEach
@@ -93,7 +97,7 @@ class SharedRoundTripsIT {
 
     @Test
     void readsShareARoundTrip() throws Exception {
-        token(new Readers(backend).tryAcquire(fresh("loading the script").withAnswerWithin(LIMIT)));
+        grantElsewhere(client, fresh("loading the script").withMode(LockMode.READ));
 
         List<Future<Acquisition>> reads = withHeldReply(
                 () -> {

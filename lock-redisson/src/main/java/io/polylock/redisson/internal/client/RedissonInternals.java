@@ -59,8 +59,6 @@ public final class RedissonInternals {
 
     private static final RedisCommand<Object> EVALSHA = new CommandWithoutRetry("EVALSHA");
     private static final RedisCommand<Object> EVAL = new CommandWithoutRetry("EVAL");
-    private static final RedisCommand<Object> INFO = new CommandWithoutRetry("INFO");
-    private static final RedisCommand<Object> WAIT = new CommandWithoutRetry("WAIT");
     private static final Pattern CLIENT_NAME = Pattern.compile("[!-~]*");
 
     private final Redisson client;
@@ -223,14 +221,10 @@ public final class RedissonInternals {
                 .orElse(new BrokenConnections(List.of(), List.of()));
     }
 
-    /** The answer of the master of a key to {@code INFO}. */
-    public Future<?> info(String key) {
-        return executor().writeAsync(key, StringCodec.INSTANCE, INFO);
-    }
-
-    /** The answer of the master of a key to a {@code WAIT} that returns at once. */
-    public Future<?> waitForNone(String key) {
-        return executor().writeAsync(key, StringCodec.INSTANCE, WAIT, 0, 1);
+    /** The answer of the master of a key, on a connection of the pool. */
+    public Future<?> ask(ProbeCommand command, String key) {
+        return Futures.started(() -> executor()
+                .writeAsync(key, StringCodec.INSTANCE, new CommandWithoutRetry(command.name()), command.arguments()));
     }
 
     /** One slot of each master that has any, by its address. */
@@ -324,7 +318,7 @@ public final class RedissonInternals {
     private static void execute(CommandBatchService batch, List<Sent> scripts) {
         Future<?> _ = Futures.started(batch::executeAsync).whenComplete((_, failure) -> {
             if (failure == null) {
-                scripts.forEach(script -> script.replicas.ifPresent(replicas -> replicas.complete(0)));
+                scripts.forEach(script -> script.replicas.ifPresent(replicas -> replicas.complete(WaitArgument.NOT_ASKED)));
             } else {
                 failOpenReplies(scripts, failure);
             }

@@ -14,10 +14,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.redisson.Redisson;
 import org.redisson.api.NodeType;
 import org.redisson.api.RedissonClient;
 import org.redisson.client.RedisClient;
+import org.redisson.client.RedisClientConfig;
 import org.redisson.client.RedisConnection;
 import org.redisson.client.codec.StringCodec;
 import org.redisson.client.protocol.RedisCommand;
@@ -44,9 +46,8 @@ public final class TopologyQueries {
      * The answers of a master of a cluster.
      *
      * @param id its replication id, or an empty text
-     * @param nodes its answer to {@code CLUSTER NODES}
      */
-    public record NodeAnswer(String address, String id, String nodes) {}
+    public record NodeAnswer(String address, String id, ClusterView view) {}
 
     public TopologyQueries(RedissonClient client) {
         this.client = (Redisson) client;
@@ -67,7 +68,7 @@ public final class TopologyQueries {
         }
         return addresses.stream()
                 .map(address -> onNewConnection(
-                        NodeType.SENTINEL, address, connection -> view(connection, config.getMasterName())))
+                        () -> manager().createClient(NodeType.SENTINEL, address, null), connection -> view(connection, config.getMasterName())))
                 .toList();
     }
 
@@ -97,24 +98,54 @@ public final class TopologyQueries {
                 .thenCombine(
                         nodes,
                         (facts, all) -> new NodeAnswer(
-                                address, new ServerFacts(ReplyValues.text(facts)).id(), ReplyValues.text(all)));
+                                address, new ServerFacts(ReplyValues.text(facts)).id(), new ClusterView(ReplyValues.text(all))));
     }
 
     /** The answer to {@code INFO replication} on a new connection to the only master. Its name is resolved again. */
     public CompletableFuture<String> askAddress() {
-        RedisURI address = client.getConfig().isSingleConfig()
-                ? new RedisURI(client.getConfig().useSingleServer().getAddress())
-                : manager().getEntry(0).getClient().getConfig().getAddress();
         return onNewConnection(
-                NodeType.MASTER,
-                address,
+                () -> clientOfMaster(""),
                 connection -> connection.async(StringCodec.INSTANCE, INFO).thenApply(ReplyValues::text));
     }
 
-    private <T> CompletableFuture<T> onNewConnection(
-            NodeType type, RedisURI address, Function<RedisConnection, CompletionStage<T>> question) {
+    /**
+     * The answer of the master of a key on a new connection. It is {@link ReplyValues#NOTHING} if the other side closes that connection at
+     * this command, after it has answered another.
+     */
+    public CompletableFuture<Object> askApart(ProbeCommand command, String key) {
+        return onNewConnection(
+                () -> clientOfMaster(key),
+                connection -> connection
+                        .async(StringCodec.INSTANCE, RedisCommands.PING)
+                        .exceptionallyCompose(failure -> RedissonErrors.isRefusal(RedissonErrors.of("", failure))
+                                ? CompletableFuture.completedFuture("")
+                                : CompletableFuture.failedFuture(failure))
+                        .thenCompose(_ -> answerOrEnd(connection, command)));
+    }
+
+    private static CompletionStage<Object> answerOrEnd(RedisConnection connection, ProbeCommand command) {
+        CompletableFuture<Object> answer = new CompletableFuture<>();
+        var _ = connection.getChannel().closeFuture().addListener(_ -> answer.complete(ReplyValues.NOTHING));
+        Futures.startInto(
+                answer,
+                () -> connection.async(
+                        StringCodec.INSTANCE, new RedisCommand<Object>(command.name()), command.arguments()));
+        return answer;
+    }
+
+    private RedisClient clientOfMaster(String key) {
+        if (client.getConfig().isSingleConfig()) {
+            RedisURI address = new RedisURI(client.getConfig().useSingleServer().getAddress());
+            return manager().createClient(NodeType.MASTER, address, null);
+        }
+        RedisClientConfig master = manager().getEntry(key).getClient().getConfig();
+        return manager().createClient(NodeType.MASTER, master.getAddress(), master.getSslHostname());
+    }
+
+    private static <T> CompletableFuture<T> onNewConnection(
+            Supplier<RedisClient> newClient, Function<RedisConnection, CompletionStage<T>> question) {
         return Futures.started(() -> {
-            RedisClient server = manager().createClient(type, address, null);
+            RedisClient server = newClient.get();
             // the application's connection listeners must not take these connections for changes of the topology
             server.getConfig().setConnectedListener(_ -> {}).setDisconnectedListener(_ -> {});
             return server.connectAsync().thenCompose(question).whenComplete((_, _) -> {

@@ -15,6 +15,7 @@ import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.redissupport.internal.master.LeaseStep;
 import io.polylock.redissupport.internal.master.Master;
 import io.polylock.redissupport.internal.master.MasterAddress;
+import io.polylock.redissupport.internal.master.MasterCheck;
 import io.polylock.redissupport.internal.master.RememberedLease;
 import io.polylock.redissupport.internal.master.Restorer;
 import io.polylock.redissupport.internal.master.RoundTrip;
@@ -36,14 +37,30 @@ import java.util.function.Supplier;
  */
 public final class CheckedRequests {
 
+    /** A redirection, an empty script cache and a new replica can each cost one. */
+    private static final int MOST_RUNS = 5;
+
     private final RedissonInternals internals;
     private final ScriptExecutor executor;
     private final ScriptCalls calls;
     private final MasterAddresses addresses;
+    private volatile String lastServer = "";
+
+    /**
+     * One round trip of some scripts.
+     *
+     * @param server the master as Redisson knew it at the start
+     * @param runs how often they have changed a lease before
+     */
+    private record Round(RoundTrip trip, String server, int runs) {}
 
     /** A script on its way. */
     private record Checked(
-            RoundTrip trip, ScriptRequest request, List<String> check, Optional<RoundTrip.Wait> replicas) {
+            Round round, ScriptRequest request, List<String> check, Optional<RoundTrip.Wait> replicas) {
+
+        RoundTrip trip() {
+            return round.trip;
+        }
 
         LeaseStep step() {
             return request.call().step();
@@ -68,7 +85,7 @@ public final class CheckedRequests {
     }
 
     ScriptProgress.Waiting send(ScriptRequest request) {
-        return send(addresses.begin(request.call().lockKey(), request.deadline()), request);
+        return send(firstRound(request.call().lockKey(), request.deadline()), request);
     }
 
     /**
@@ -77,25 +94,31 @@ public final class CheckedRequests {
      * @param deadline the latest of their deadlines
      */
     List<ScriptProgress.Waiting> send(List<ScriptRequest> requests, Deadline deadline) {
-        RoundTrip trip = addresses.begin(requests.getFirst().call().lockKey(), deadline);
-        return send(trip, requests, deadline, all -> internals.sendDigests(all, deadline, Optional.empty()));
+        Round round = firstRound(requests.getFirst().call().lockKey(), deadline);
+        return send(round, requests, deadline, all -> internals.sendDigests(all, deadline, Optional.empty()));
     }
 
-    private ScriptProgress.Waiting send(RoundTrip trip, ScriptRequest request) {
+    private Round firstRound(String key, Deadline deadline) {
+        return new Round(addresses.begin(key, deadline), addresses.serverOf(key), 0);
+    }
+
+    private ScriptProgress.Waiting send(Round round, ScriptRequest request) {
         if (request.deadline().hasPassed()) {
             throw RequestFailures.noTimeLeft(executor.serverName());
         }
-        return send(trip, List.of(request), request.deadline(), one -> List.of(internals.sendDigest(one.getFirst())))
+        return send(round, List.of(request), request.deadline(), one -> List.of(internals.sendDigest(one.getFirst())))
                 .getFirst();
     }
 
     private List<ScriptProgress.Waiting> send(
-            RoundTrip trip,
+            Round round,
             List<ScriptRequest> requests,
             Deadline deadline,
             Function<List<ScriptRequest>, List<Sent>> withoutWait) {
-        Optional<RoundTrip.Wait> wait =
-                requests.getLast().call().step().awaitsReplicas() ? trip.waitInPacket(deadline) : Optional.empty();
+        RoundTrip trip = round.trip;
+        // A new master often has no replica, and a WAIT for those of the last one would block each of its connections in vain.
+        Optional<RoundTrip.Wait> wait = round.server.equals(lastServer) &&
+                requests.stream().anyMatch(each -> each.call().step().awaitsReplicas()) ? trip.waitInPacket(deadline) : Optional.empty();
         List<Optional<LockBackendException>> refusals = new ArrayList<>(requests.size());
         List<Checked> admitted = new ArrayList<>(requests.size());
         List<ScriptRequest> written = new ArrayList<>(requests.size());
@@ -103,9 +126,8 @@ public final class CheckedRequests {
             refusals.add(trip.refusal(request.call().step()));
             if (refusals.getLast().isEmpty()) {
                 admitted.add(
-                        new Checked(trip, request, trip.check(request.call().step()), wait));
-                written.add(new ScriptRequest(
-                        calls.checked(request.call(), admitted.getLast().check), request.deadline(), request.claim()));
+                        new Checked(round, request, trip.check(request.call().step()), wait));
+                written.add(checked(request, admitted.getLast().check));
             }
         }
         Iterator<Sent> sent = written.isEmpty()
@@ -124,7 +146,7 @@ public final class CheckedRequests {
     }
 
     private ScriptProgress.Waiting expectAnswer(Checked script, Sent sent) {
-        return ScriptAttempt.first(executor, internals, sent).expectReply((answered, answer) -> {
+        return ScriptAttempt.first(executor, internals, sent, () -> asText(script, sent)).expectReply((answered, answer) -> {
             try {
                 return handle(script, answered, answer);
             } catch (LockBackendException e) {
@@ -136,15 +158,27 @@ public final class CheckedRequests {
         });
     }
 
+    /** No WAIT can follow the text of a script. If one is due, the server only gets the script into its cache, and leaves it undone. */
+    private ScriptRequest asText(Checked script, Sent sent) {
+        return script.replicas.isEmpty() || script.check.isEmpty()
+                ? sent.request()
+                : checked(script.request, MasterCheck.onlyFacts());
+    }
+
+    private ScriptRequest checked(ScriptRequest request, List<String> check) {
+        return new ScriptRequest(calls.checked(request.call(), check), request.deadline(), request.claim());
+    }
+
     private ScriptProgress handle(Checked script, Sent sent, Object answer) {
         Deadline deadline = script.request.deadline();
-        RoundTrip.Result result = script.trip.read(script.step(), script.check, answer);
+        RoundTrip.Result result = script.trip().read(script.step(), script.check, answer);
         Master master = result.master();
+        lastServer = script.round.server;
         if (result.reply().isEmpty()) {
-            script.trip.admit(result, script.step(), (leases, check, _) -> restore(leases, check, script), deadline);
+            script.trip().admit(result, script.step(), (leases, check, _) -> restore(leases, check, script), deadline);
             return script.step() instanceof LeaseStep.Watch
                     ? new ScriptProgress.Done(ReplyValues.NOTHING)
-                    : sendAgain(script, master);
+                    : sendAgain(script, master, script.round.runs);
         }
         Object reply = result.reply().get();
         if (!script.step().needsConfirmation(reply)) {
@@ -157,10 +191,10 @@ public final class CheckedRequests {
             Optional<RoundTrip.Acknowledged> replicas =
                     acknowledged(script, sent, master).filter(each -> each.covers(master));
             if (replicas.isEmpty() && needsRepetition(script, master)) {
-                return sendAgain(script, master);
+                return sendAgain(script, master, script.round.runs + 1);
             }
-            script.trip.confirm(master, replicas, deadline);
-            script.trip.count(script.step(), reply, master);
+            script.trip().confirm(master, replicas, deadline);
+            script.trip().count(script.step(), reply, master);
             return new ScriptProgress.Done(reply);
         });
     }
@@ -173,8 +207,14 @@ public final class CheckedRequests {
                 && addresses.permitsWait(master, script.key(), script.request.deadline());
     }
 
-    private ScriptProgress sendAgain(Checked script, Master master) {
-        return send(addresses.of(script.key()).expecting(master), script.request);
+    private ScriptProgress sendAgain(Checked script, Master master, int runs) {
+        if (runs == MOST_RUNS) {
+            throw new LockBackendException(
+                    Outcome.UNKNOWN,
+                    executor.serverName() + " applied it, but its replicas could not be asked; whether it would survive a failover is unknown");
+        }
+        RoundTrip trip = addresses.of(script.key()).expecting(master);
+        return send(new Round(trip, addresses.serverOf(script.key()), runs), script.request);
     }
 
     /** Returns empty if the replicas were not asked on the connection of the script. */

@@ -2,53 +2,50 @@
 package io.polylock.redisson.internal.execution;
 
 import io.polylock.LockBackendException;
-import io.polylock.LockBackendException.Outcome;
+import io.polylock.redisson.internal.client.ProbeCommand;
 import io.polylock.redisson.internal.client.RedissonErrors;
-import io.polylock.redisson.internal.script.ScriptCalls;
+import io.polylock.redisson.internal.client.RedissonInternals;
+import io.polylock.redisson.internal.client.TopologyQueries;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Future;
-import java.util.function.Supplier;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Finds out whether a server answers a command. A proxy may close the connection instead, which Redisson reports only as a missing answer.
- * Thread-safe.
+ * A slow server looks the same, and must not pass for one that refuses. So a connection of the probe's own decides. Thread-safe.
  */
 final class CommandProbe {
 
-    private static final Duration TIME_LIMIT = Duration.ofMillis(300);
+    private static final Duration TIME_ON_POOL = Duration.ofMillis(300);
 
+    private final RedissonInternals internals;
+    private final TopologyQueries queries;
     private final ScriptExecutor executor;
 
-    CommandProbe(ScriptExecutor executor) {
+    /** They outlast their requests, so that requests in a hurry get a result too. */
+    private final Map<Question, CompletableFuture<Object>> askedApart = new ConcurrentHashMap<>();
+
+    private record Question(ProbeCommand command, String master) {}
+
+    CommandProbe(RedissonInternals internals, TopologyQueries queries, ScriptExecutor executor) {
+        this.internals = internals;
+        this.queries = queries;
         this.executor = executor;
     }
 
     /**
-     * Returns the answer, or empty if the server refuses the command. It also counts as refused if its answer is missing twice, although a
-     * script between the attempts is answered.
+     * Returns the answer of the master of a key, or empty if it refuses the command.
      *
      * @throws LockBackendException if that is still open
      */
-    Optional<Object> ask(Supplier<Future<?>> command, String key, Deadline deadline) {
+    Optional<Object> ask(ProbeCommand command, String key, Deadline deadline) {
         try {
-            return attempt(command, deadline);
-        } catch (LockBackendException e) {
-            requireSilence(e, deadline);
-        }
-        var _ = executor.run(ScriptCalls.nothing(key), deadline);
-        try {
-            return attempt(command, deadline);
-        } catch (LockBackendException e) {
-            requireSilence(e, deadline);
-            return Optional.empty();
-        }
-    }
-
-    private Optional<Object> attempt(Supplier<Future<?>> command, Deadline deadline) {
-        try {
-            return Optional.of(executor.await(command.get(), deadline.within(TIME_LIMIT)));
+            return Optional.of(answer(new Question(command, executor.masterOf(() -> key)), key, deadline))
+                    .filter(answer -> !answer.equals(ReplyValues.NOTHING));
         } catch (LockBackendException e) {
             if (RedissonErrors.isRefusal(e)) {
                 return Optional.empty();
@@ -57,11 +54,24 @@ final class CommandProbe {
         }
     }
 
-    private static void requireSilence(LockBackendException failure, Deadline deadline) {
-        if (failure.outcome() != Outcome.UNKNOWN
-                || deadline.hasPassed()
-                || Thread.currentThread().isInterrupted()) {
-            throw failure;
+    private Object answer(Question question, String key, Deadline deadline) {
+        if (!askedApart.containsKey(question)) {
+            try {
+                return executor.await(internals.ask(question.command, key), deadline.within(TIME_ON_POOL));
+            } catch (LockBackendException e) {
+                if (!RedissonErrors.isMissingAnswer(e)) {
+                    throw e;
+                }
+            }
+        }
+        CompletableFuture<Object> apart =
+                askedApart.computeIfAbsent(question, _ -> queries.askApart(question.command, key));
+        try {
+            return executor.await(apart.copy(), deadline);
+        } finally {
+            if (apart.isDone()) {
+                askedApart.remove(question, apart);
+            }
         }
     }
 }

@@ -3,7 +3,9 @@ package io.polylock.redisson.internal.execution;
 
 import io.polylock.LockBackendException;
 import io.polylock.engine.internal.support.ExpiringFlag;
+import io.polylock.redisson.internal.client.ProbeCommand;
 import io.polylock.redisson.internal.client.RedissonInternals;
+import io.polylock.redisson.internal.client.TopologyQueries;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.master.Master;
 import io.polylock.redissupport.internal.master.MasterAddress;
@@ -11,6 +13,7 @@ import io.polylock.redissupport.internal.master.Masters;
 import io.polylock.redissupport.internal.master.RoundTrip;
 import io.polylock.redissupport.internal.master.ServerFacts;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -32,18 +35,23 @@ public final class MasterAddresses {
     private volatile boolean showsMaster;
 
     public MasterAddresses(
-            RedissonInternals internals, ScriptExecutor executor, Masters masters, RedissonArbiters arbiters) {
+            RedissonInternals internals, ScriptExecutor executor, Masters masters, TopologyQueries queries, BackendThreads threads) {
         this.internals = internals;
         this.executor = executor;
         this.masters = masters;
-        this.arbiters = arbiters;
-        this.probe = new CommandProbe(executor);
+        this.arbiters = new RedissonArbiters(internals, queries, threads, executor.serverName());
+        this.probe = new CommandProbe(internals, queries, executor);
         this.showsMaster = !internals.isOneServer();
     }
 
     /** Empty unless the client has several masters. */
     String nameOf(String key) {
         return internals.isCluster() ? executor.masterOf(() -> key) : "";
+    }
+
+    /** The server to which Redisson leads the only {@link MasterAddress} now. Empty for a single server and for a cluster. */
+    String serverOf(String key) {
+        return internals.isCluster() ? "" : executor.masterOf(() -> key);
     }
 
     MasterAddress of(String key) {
@@ -61,7 +69,7 @@ public final class MasterAddresses {
         if (!showsMaster && !isHidden.isSet()) {
             try {
                 ServerFacts facts = new ServerFacts(ReplyValues.text(
-                        probe.ask(() -> internals.info(key), key, deadline).orElse("")));
+                        probe.ask(ProbeCommand.INFO, key, deadline).orElse("")));
                 masters.checkSettings(facts, executor.serverName());
                 showsMaster = !facts.id().isEmpty();
                 isHidden.setFor(WHILE_HIDDEN);
@@ -75,7 +83,7 @@ public final class MasterAddresses {
     /** Returns whether a master answers WAIT. */
     boolean permitsWait(Master master, String key, Deadline deadline) {
         if (!master.replicas().permitsWait()) {
-            if (probe.ask(() -> internals.waitForNone(key), key, deadline).isPresent()) {
+            if (probe.ask(ProbeCommand.WAIT, key, deadline).isPresent()) {
                 master.replicas().waitPermitted();
             } else {
                 of(key).waitRefused(master);

@@ -2,6 +2,7 @@
 package io.polylock.redisson.internal.execution;
 
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.redisson.internal.client.ClusterView;
 import io.polylock.redisson.internal.client.RedissonErrors;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.client.TopologyQueries;
@@ -23,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
 /** Creates the {@link Arbiter} for the topology of a client. Thread-safe. */
-public final class RedissonArbiters {
+final class RedissonArbiters {
 
     private final RedissonInternals internals;
     private final TopologyQueries queries;
@@ -31,7 +32,7 @@ public final class RedissonArbiters {
     private final String serverName;
     private final OneTimeLog log = new OneTimeLog();
 
-    public RedissonArbiters(
+    RedissonArbiters(
             RedissonInternals internals, TopologyQueries queries, BackendThreads threads, String serverName) {
         this.internals = internals;
         this.queries = queries;
@@ -47,10 +48,13 @@ public final class RedissonArbiters {
         if (internals.isCluster()) {
             return (master, deadline) -> clusterConfirms(master, address, deadline);
         }
-        return internals.hasSentinels()
-                ? this::sentinelsConfirm
-                : Arbiter.ofAddress(deadline -> threads.await(queries.askAddress(), threads.remaining(deadline))
+        if (internals.hasSentinels()) {
+            return this::sentinelsConfirm;
+        }
+        Arbiter newConnection = Arbiter.ofAddress(deadline -> threads.await(queries.askAddress(), threads.remaining(deadline))
                         .orElse(""));
+        // Without INFO a new connection shows nothing, and a replica is missing only when Redisson has lost it too.
+        return (master, deadline) -> master.isAnonymous() ? internals.knownReplicas("") == 0 : newConnection.confirms(master, deadline);
     }
 
     private boolean sentinelsConfirm(Master master, Deadline deadline) {
@@ -78,33 +82,25 @@ public final class RedissonArbiters {
         return forbidden;
     }
 
-    /** Most masters, the one in question included, must list it as a master with slots. */
+    /**
+     * Most masters, the one in question included, must list it as a master with slots. That master says how many there are, because
+     * Redisson lacks those that it has not reached.
+     */
     private boolean clusterConfirms(Master master, String address, Deadline deadline) {
         List<CompletableFuture<NodeAnswer>> questions = queries.askMastersOfCluster();
-        List<CompletableFuture<String>> ownName = questions.stream()
+        List<CompletableFuture<ClusterView>> own = questions.stream()
                 .map(question -> question.thenApply(answer -> Optional.of(answer)
-                        .filter(own -> master.isAnonymous()
-                                ? own.address().equals(address)
-                                : own.id().equals(master.id()))
-                        .flatMap(own -> own.nodes()
-                                .lines()
-                                .filter(line -> line.contains("myself"))
-                                .findFirst())
-                        .orElseThrow()
-                        .split(" ", 2)[0]))
+                        .filter(each -> master.isAnonymous()
+                                ? each.address().equals(address)
+                                : each.id().equals(master.id()))
+                        .map(NodeAnswer::view)
+                        .filter(ClusterView::isOfMaster)
+                        .orElseThrow()))
                 .toList();
-        int needed = questions.size() / 2 + 1;
-        return Majority.answers(threads, ownName, 1, deadline).stream()
-                .anyMatch(name -> Majority.answers(threads, questions, needed, deadline).stream()
-                                .filter(answer ->
-                                        answer.nodes().lines().anyMatch(line -> isMasterWithSlots(line, name)))
-                                .count()
-                        >= needed);
-    }
-
-    /** A line has the name, the address, the flags, five further fields and the slots. */
-    private static boolean isMasterWithSlots(String line, String name) {
-        String[] fields = line.split(" ", 9);
-        return fields.length == 9 && fields[0].equals(name) && fields[2].matches("(myself,)?master(,nofailover)?");
+        return Majority.answers(threads, own, 1, deadline).stream()
+                .anyMatch(view -> view.isBackedBy(
+                        Majority.answers(threads, questions, view.majority(), deadline).stream()
+                                .map(NodeAnswer::view)
+                                .toList()));
     }
 }

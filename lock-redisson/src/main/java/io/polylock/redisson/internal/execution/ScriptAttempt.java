@@ -8,6 +8,7 @@ import io.polylock.redisson.internal.client.RedissonInternals.Sent;
 import io.polylock.redisson.internal.client.ScriptRequest;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
+import java.util.function.Supplier;
 
 /**
  * A script that was sent and waits for its answer. A reply goes to the {@link ReplyHandler}. A failure is final, except in two cases
@@ -30,6 +31,7 @@ final class ScriptAttempt {
     private final ScriptExecutor executor;
     private final RedissonInternals internals;
     private final Sent sent;
+    private final Supplier<ScriptRequest> asText;
     private final int number;
 
     /** Decides whether a reply ends its request, or the request needs another round trip. */
@@ -39,15 +41,17 @@ final class ScriptAttempt {
         ScriptProgress handle(Sent answered, Object reply);
     }
 
-    private ScriptAttempt(ScriptExecutor executor, RedissonInternals internals, Sent sent, int number) {
+    private ScriptAttempt(ScriptExecutor executor, RedissonInternals internals, Sent sent, Supplier<ScriptRequest> asText, int number) {
         this.executor = executor;
         this.internals = internals;
         this.sent = sent;
+        this.asText = asText;
         this.number = number;
     }
 
-    static ScriptAttempt first(ScriptExecutor executor, RedissonInternals internals, Sent sent) {
-        return new ScriptAttempt(executor, internals, sent, 1);
+    /** @param asText the request that is sent if the server does not know the digest */
+    static ScriptAttempt first(ScriptExecutor executor, RedissonInternals internals, Sent sent, Supplier<ScriptRequest> asText) {
+        return new ScriptAttempt(executor, internals, sent, asText, 1);
     }
 
     /** Returns at once. The next step of the result waits for the answer. */
@@ -60,7 +64,7 @@ final class ScriptAttempt {
         try {
             reply = executor.reply(sent);
         } catch (LockBackendException failure) {
-            ScriptAttempt next = new ScriptAttempt(executor, internals, sendAgainOrThrow(failure), number + 1);
+            ScriptAttempt next = new ScriptAttempt(executor, internals, sendAgainOrThrow(failure), asText, number + 1);
             return next.expectReply(handler);
         }
         return handler.handle(sent, reply);
@@ -72,7 +76,7 @@ final class ScriptAttempt {
         }
         ScriptRequest request = sent.request();
         if (RedissonErrors.isUnknownScript(failure)) {
-            return internals.sendText(request);
+            return internals.sendText(asText.get());
         }
         if (RedissonErrors.isUnwritten(failure.getCause()) && canWriteAgain(request)) {
             return internals.sendDigest(request);

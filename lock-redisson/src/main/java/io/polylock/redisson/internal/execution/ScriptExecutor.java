@@ -73,7 +73,7 @@ public final class ScriptExecutor implements AutoCloseable {
     /** Returns at once. The client must be connected. */
     ScriptProgress send(ScriptCall call, Deadline deadline) {
         Sent sent = internals.sendDigest(new ScriptRequest(call, deadline));
-        return ScriptAttempt.first(this, internals, sent).expectReply((_, reply) -> new ScriptProgress.Done(reply));
+        return ScriptAttempt.first(this, internals, sent, sent::request).expectReply((_, reply) -> new ScriptProgress.Done(reply));
     }
 
     /**

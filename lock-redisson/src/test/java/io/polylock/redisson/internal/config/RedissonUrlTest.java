@@ -21,8 +21,8 @@ class RedissonUrlTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "redisson://h?pol=1 | unknown option 'pol' in a redisson URL; known options: clientName, connectTimeout, pool, retention",
-                "redisson://h?trustStore=x | unknown option 'trustStore' in a redisson URL; known options: clientName, connectTimeout, pool, retention",
+                "redisson://h?pol=1 | unknown option 'pol' in a redisson URL; known options: clientName, connectTimeout, evictable, pool, restoreWithin, retention",
+                "redisson://h?trustStore=x | unknown option 'trustStore' in a redisson URL; known options: clientName, connectTimeout, evictable, pool, restoreWithin, retention",
                 "redisson://h?pool=0 | option 'pool' must be 1 to 1024",
                 "redisson://h?pool=many | option 'pool' must be 1 to 1024",
                 "redisson://h?connectTimeout=0 | option 'connectTimeout', in ms, must be 1 to 600000",
@@ -36,7 +36,7 @@ class RedissonUrlTest {
                 "redissons:file.yaml | a redissons URL must be redissons://host:port/database",
                 "redisson: | a redisson URL must be redisson://host:port/database or redisson:file.yaml",
                 "redisson:h:1,password=x,ssl=True | a redisson URL must name a file of Redisson's configuration, and there is none",
-                "redisson:file.yaml?pool=3 | unknown option 'pool' in a redisson URL; known options: retention"
+                "redisson:file.yaml?pool=3 | unknown option 'pool' in a redisson URL; known options: evictable, restoreWithin, retention"
             })
     void theMessageNamesTheMistake(String url, String message) {
         assertThatIllegalArgumentException()
