@@ -13,7 +13,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisServer;
 import io.polylock.spi.LockBackend;
-import java.lang.System.Logger.Level;
+import java.util.logging.Level;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
