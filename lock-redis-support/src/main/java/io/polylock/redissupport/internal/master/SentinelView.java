@@ -33,15 +33,20 @@ public record SentinelView(Map<String, String> fields, boolean reachesQuorum) {
     }
 
     private boolean reaches(Master master) {
-        return (master.isAnonymous() || master.process().equals(fields.get("runid")))
-                && !has("s_down")
-                && !has("disconnected");
+        boolean isKnown = master.process().equals(fields.get("runid"));
+        return hasPromoted() ? !isKnown : (isKnown || master.isAnonymous()) && !has("s_down") && !has("disconnected");
     }
+
+    /** The leader of a failover has the new epoch, but describes the former master until all replicas have copied the new one. */
+    private boolean hasPromoted() {
+        return fields.getOrDefault("failover-state", "").matches("reconf_slaves|update_config");
+    }
+
 
     /** A sentinel with an older configuration was cut off, and has no say. */
     private boolean objectsIn(long epoch) {
         long own = number("config-epoch");
-        return own > epoch || (own == epoch && (has("o_down") || has("failover_in_progress")));
+        return own > epoch || (own == epoch && !hasPromoted() && (has("o_down") || has("failover_in_progress")));
     }
 
     private boolean has(String flag) {

@@ -109,6 +109,19 @@ class MastersTest {
         assertThat(SentinelView.confirm(see("a", "", LONG), views, asked)).isEqualTo(Boolean.parseBoolean(confirmed));
     }
 
+    @Test
+    void theLeaderOfAFailoverBacksThePromotedReplicaWhileItStillDescribesTheFormerMaster() {
+        Master former = see("a", "", LONG);
+        Master promoted = see("b", "a", LONG);
+        SentinelView leader = new SentinelView(
+                Map.of("runid", "a", "config-epoch", "2", "flags", "master,failover_in_progress", "failover-state", "reconf_slaves", "num-other-sentinels", "2"), true);
+        SentinelView informed = new SentinelView(Map.of("runid", "b", "config-epoch", "2", "num-other-sentinels", "2"), true);
+        SentinelView uninformed = new SentinelView(Map.of("runid", "a", "config-epoch", "1", "num-other-sentinels", "2"), true);
+
+        assertThat(SentinelView.confirm(promoted, List.of(leader, informed), 3)).isTrue();
+        assertThat(SentinelView.confirm(former, List.of(leader, uninformed, uninformed), 3)).isFalse();
+    }
+
     private Master see(String id, String formerId, Duration uptime) {
         return address.see(new ServerFacts("# Server\r\nrun_id:" + id + "\r\nuptime_in_seconds:" + uptime.toSeconds()
                 + "\r\nmaster_replid:" + id + "\r\nmaster_replid2:" + formerId + "\r\n"));
