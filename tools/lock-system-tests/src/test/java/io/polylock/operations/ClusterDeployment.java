@@ -19,6 +19,7 @@ final class ClusterDeployment implements Deployment {
     private final String url;
 
     private ClusterDeployment(BiFunction<RedisCluster, RedisClients, String> format) {
+        cluster.masters().forEach(RedisServer::awaitAcknowledgingReplicas);
         this.url = format.apply(cluster, clients);
     }
 

@@ -73,7 +73,7 @@ final class Rows {
         return Stream.of(
                 sentinel.planned(Expected.noHarm(5)),
                 sentinel.killed(Expected.noHarm(15)),
-                sentinel.cutOff(Expected.noHarm(15)),
+                sentinel.cutOff(Expected.noHarm(15).losingReleases(8)),
                 sentinel.replicaRestarts(Expected.noHarm(5)));
     }
 
@@ -82,7 +82,7 @@ final class Rows {
         return Stream.of(
                 sentinel.planned(Expected.noHarm(10)),
                 sentinel.killed(Expected.noHarm(20)),
-                sentinel.cutOff(Expected.noHarm(20)),
+                sentinel.cutOff(Expected.noHarm(20).losingReleases(8)),
                 sentinel.replicaRestarts(Expected.noHarm(5)).alone());
     }
 
@@ -101,6 +101,7 @@ final class Rows {
             return new Row<>(setup, REPLICA_RESTARTS, servers, SentinelDeployment::restartReplica, expected);
         }
 
+        /** Until the sentinels miss the master, they confirm it, and a release counts that no replica has. */
         Row<?> cutOff(Expected expected) {
             return new Row<>(
                     setup, "master cut off with one client", servers, SentinelDeployment::cutOffMaster, expected);

@@ -85,7 +85,8 @@ final class SentinelDeployment implements Deployment {
 
     /**
      * Lets the master refuse the sentinels and the replicas, which use the default user. The separate client reaches only the master
-     * from then on. The other clients reach all servers.
+     * from then on. The other clients reach all servers. The late one starts before the promotion, because a manager that has never seen
+     * the former master does not wait for the leases that only this master has.
      */
     void cutOffMaster(Trial trial) {
         trial.markSeparateClientCutOff();
@@ -93,8 +94,8 @@ final class SentinelDeployment implements Deployment {
         servers.master().ask("ACL", "SETUSER", "default", "-@all", "+client");
         servers.master().ask("CLIENT", "KILL", "TYPE", "replica");
         trial.forbidGrantsToSeparateClient();
-        var _ = servers.awaitPromotion();
         trial.openClient();
+        var _ = servers.awaitPromotion();
     }
 
     @Override
