@@ -27,6 +27,7 @@ record FaultRunner(
         implements Callable<Void> {
 
     private static final Duration LIMIT = Duration.ofMinutes(3);
+    private static final Duration RESTORE_WITHIN = Duration.ofSeconds(3);
     private static final Set<Fault.Kind> RESTARTS = Set.of(Fault.Kind.RESTART, Fault.Kind.EMPTY_RESTART);
 
     @Override
@@ -36,7 +37,7 @@ record FaultRunner(
         while (!end.await(next.after().toMillis(), TimeUnit.MILLISECONDS)) {
             long from = System.nanoTime();
             if (happen(next)) {
-                pastFaults.add(new PastFault(next, from, System.nanoTime()));
+                pastFaults.add(new PastFault(next, from, System.nanoTime() + aftermath(next).toNanos()));
                 lastRestart = RESTARTS.contains(next.kind()) ? from : lastRestart;
             } else if (System.nanoTime() - lastRestart > LIMIT.toNanos()) {
                 throw new IllegalStateException("no server may be killed within " + LIMIT);
@@ -44,6 +45,11 @@ record FaultRunner(
             next = plan.next();
         }
         return null;
+    }
+
+    /** The next fault does not wait for the pause of the managers, so restarts in a row could otherwise look like a standstill. */
+    private static Duration aftermath(Fault fault) {
+        return fault.kind() == Fault.Kind.EMPTY_RESTART ? RESTORE_WITHIN : Duration.ZERO;
     }
 
     /** Returns false if the fault is skipped. */
