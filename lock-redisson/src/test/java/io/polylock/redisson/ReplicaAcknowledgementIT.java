@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.redisson.Confirmation.introduce;
 import static io.polylock.redisson.Confirmation.grantElsewhere;
@@ -125,6 +126,24 @@ class ReplicaAcknowledgementIT {
         assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
         assertThat(backend.release(held)).isEqualTo(Ownership.HELD);
         assertThat(operator.info("commandstats")).doesNotContain("cmdstat_wait");
+    }
+
+    /** The application shares the connections of its client. */
+    @Test
+    void anAddressThatAcceptsNoNewConnectionConfirmsNothingAndKeepsTheOpenOnes() {
+        List<String> open = connections();
+        successor.kill();
+
+        replaceMaster();
+
+        assertUnconfirmed(Outcome.UNKNOWN, () -> backend.renew(held));
+        address.redirectTo(master);
+        assertThat(answered(() -> backend.renew(held))).isEqualTo(Ownership.HELD);
+        assertThat(connections()).containsAll(open);
+    }
+
+    private List<String> connections() {
+        return operator.clientList().lines().map(line -> line.split(" ", 2)[0]).toList();
     }
 
     @Test

@@ -101,10 +101,10 @@ public final class TopologyQueries {
                                 address, new ServerFacts(ReplyValues.text(facts)).id(), new ClusterView(ReplyValues.text(all))));
     }
 
-    /** The answer to {@code INFO replication} on a new connection to the only master. Its name is resolved again. */
-    public CompletableFuture<String> askAddress() {
+    /** The answer to {@code INFO replication} on a new connection to the master of a key. Its name is resolved again. */
+    public CompletableFuture<String> askMaster(String key) {
         return onNewConnection(
-                () -> clientOfMaster(""),
+                () -> clientOfMaster(key),
                 connection -> connection.async(StringCodec.INSTANCE, INFO).thenApply(ReplyValues::text));
     }
 

@@ -14,7 +14,6 @@ import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.redissupport.internal.master.LeaseStep;
 import io.polylock.redissupport.internal.master.Master;
-import io.polylock.redissupport.internal.master.MasterAddress;
 import io.polylock.redissupport.internal.master.MasterCheck;
 import io.polylock.redissupport.internal.master.RememberedLease;
 import io.polylock.redissupport.internal.master.Restorer;
@@ -146,16 +145,8 @@ public final class CheckedRequests {
     }
 
     private ScriptProgress.Waiting expectAnswer(Checked script, Sent sent) {
-        return ScriptAttempt.first(executor, internals, sent, () -> asText(script, sent)).expectReply((answered, answer) -> {
-            try {
-                return handle(script, answered, answer);
-            } catch (LockBackendException e) {
-                if (e.getCause() instanceof MasterAddress.UnconfirmedMaster) {
-                    executor.reconnect(script.request);
-                }
-                throw e;
-            }
-        });
+        return ScriptAttempt.first(executor, internals, sent, () -> asText(script, sent))
+                .expectReply((answered, answer) -> handle(script, answered, answer));
     }
 
     /** No WAIT can follow the text of a script. If one is due, the server only gets the script into its cache, and leaves it undone. */

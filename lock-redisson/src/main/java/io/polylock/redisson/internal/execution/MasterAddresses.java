@@ -39,7 +39,7 @@ public final class MasterAddresses {
         this.internals = internals;
         this.executor = executor;
         this.masters = masters;
-        this.arbiters = new RedissonArbiters(internals, queries, threads, executor.serverName());
+        this.arbiters = new RedissonArbiters(internals, queries, threads, executor);
         this.probe = new CommandProbe(internals, queries, executor);
         this.showsMaster = !internals.isOneServer();
     }

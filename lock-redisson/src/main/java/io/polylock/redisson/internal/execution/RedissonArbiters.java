@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.execution;
 
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.redisson.internal.client.ClusterView;
 import io.polylock.redisson.internal.client.RedissonErrors;
@@ -26,18 +27,21 @@ import java.util.concurrent.Future;
 /** Creates the {@link Arbiter} for the topology of a client. Thread-safe. */
 final class RedissonArbiters {
 
+    /** Without a cluster, all keys have the same master. */
+    private static final String ANY_KEY = "";
+
     private final RedissonInternals internals;
     private final TopologyQueries queries;
     private final BackendThreads threads;
-    private final String serverName;
+    private final ScriptExecutor executor;
     private final OneTimeLog log = new OneTimeLog();
 
     RedissonArbiters(
-            RedissonInternals internals, TopologyQueries queries, BackendThreads threads, String serverName) {
+            RedissonInternals internals, TopologyQueries queries, BackendThreads threads, ScriptExecutor executor) {
         this.internals = internals;
         this.queries = queries;
         this.threads = threads;
-        this.serverName = serverName;
+        this.executor = executor;
     }
 
     /** @param address that of a master of a cluster; other topologies have only one master */
@@ -48,13 +52,24 @@ final class RedissonArbiters {
         if (internals.isCluster()) {
             return (master, deadline) -> clusterConfirms(master, address, deadline);
         }
-        if (internals.hasSentinels()) {
-            return this::sentinelsConfirm;
+        return internals.hasSentinels() ? this::sentinelsConfirm : this::addressConfirms;
+    }
+
+    /**
+     * Closes the idle connections only if new ones lead to another server. Without an answer they may be the only ones that work, and the
+     * application shares them.
+     */
+    private boolean addressConfirms(Master master, Deadline deadline) {
+        if (master.isAnonymous()) {
+            // A new connection shows nothing, so a replica is missing only when Redisson has lost it too.
+            return internals.knownReplicas(ANY_KEY) == 0;
         }
-        Arbiter newConnection = Arbiter.ofAddress(deadline -> threads.await(queries.askAddress(), threads.remaining(deadline))
-                        .orElse(""));
-        // Without INFO a new connection shows nothing, and a replica is missing only when Redisson has lost it too.
-        return (master, deadline) -> master.isAnonymous() ? internals.knownReplicas("") == 0 : newConnection.confirms(master, deadline);
+        boolean confirms = Arbiter.ofAddress(end -> ReplyValues.text(executor.await(queries.askMaster(ANY_KEY), end)))
+                .confirms(master, deadline);
+        if (!confirms) {
+            executor.reconnect(ANY_KEY, deadline);
+        }
+        return confirms;
     }
 
     private boolean sentinelsConfirm(Master master, Deadline deadline) {
@@ -71,11 +86,11 @@ final class RedissonArbiters {
     private boolean isForbidden(List<CompletableFuture<SentinelAnswer>> questions) {
         boolean forbidden = questions.stream()
                 .anyMatch(question -> question.state() == Future.State.FAILED
-                        && RedissonErrors.of(serverName, question.exceptionNow())
+                        && RedissonErrors.of(executor.serverName(), question.exceptionNow())
                                         .outcome()
                                 == Outcome.REFUSED);
         if (forbidden) {
-            log.warn("after a failover, the old master of " + serverName
+            log.warn("after a failover, the old master of " + executor.serverName()
                     + " may grant locks until Redisson's next scan: the"
                     + " sentinels do not permit the command SENTINEL MASTER; permit it");
         }

@@ -153,7 +153,7 @@ public final class ScriptExecutor implements AutoCloseable {
             if (RedissonErrors.isMissingAnswer(e)) {
                 sent.onMissingAnswer().run();
             } else if (RedissonErrors.isFromReplica(e)) {
-                reconnect(sent.request());
+                reconnect(sent.request().call().lockKey(), deadline);
             }
             if (!withdrawn || e.outcome() != Outcome.UNKNOWN) {
                 throw e;
@@ -164,23 +164,23 @@ public final class ScriptExecutor implements AutoCloseable {
         }
     }
 
-    /** Closes the idle connections to the master of a request. Waits, because the next request would take one before it is closed. */
-    void reconnect(ScriptRequest request) {
+    /** Closes the idle connections to the master of a key. Waits, because the next request would take one before it is closed. */
+    void reconnect(String key, Deadline deadline) {
         if (hasReconnected.trySetFor(RECONNECT_INTERVAL)) {
-            tryOnConnections(request, BrokenConnections::closeIdle, request.deadline());
+            tryOnConnections(key, BrokenConnections::closeIdle, deadline);
         }
     }
 
     /** Waits until the network threads for the master of a request are free. Returns false if they are still busy at the deadline. */
     boolean awaitNetworkThreads(ScriptRequest request, Deadline deadline) {
-        return tryOnConnections(request, BrokenConnections::networkThreadsFree, deadline);
+        return tryOnConnections(request.call().lockKey(), BrokenConnections::networkThreadsFree, deadline);
     }
 
-    /** Runs a task on the connections to the master of a request. Returns false if it has not ended by the deadline. */
+    /** Runs a task on the connections to the master of a key. Returns false if it has not ended by the deadline. */
     private boolean tryOnConnections(
-            ScriptRequest request, Function<BrokenConnections, Future<?>> task, Deadline deadline) {
+            String key, Function<BrokenConnections, Future<?>> task, Deadline deadline) {
         try {
-            var _ = await(task.apply(internals.connections(request.call().lockKey())), deadline);
+            var _ = await(task.apply(internals.connections(key)), deadline);
             return true;
         } catch (LockBackendException | RejectedExecutionException _) {
             return false;
