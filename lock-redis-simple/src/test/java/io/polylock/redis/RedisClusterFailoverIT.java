@@ -103,9 +103,6 @@ class RedisClusterFailoverIT {
         RedisServer replica = cluster.replicaOf(master);
         token(answered(() -> backend.tryAcquire(fresh(SAME_SLOT))));
         awaitReplication();
-        until(
-                LIMIT,
-                () -> ReplyValues.text(ask(replica, Command.CLIENT, "LIST")).contains("cmd=cluster"));
         var _ = ask(master, Command.CLUSTER, "FORGET", ReplyValues.text(ask(replica, Command.CLUSTER, "MYID")));
     }
 
@@ -116,10 +113,9 @@ class RedisClusterFailoverIT {
         try (LockBackend started = new RedisLockBackendFactory().open(BackendUrl.parse(replica.url()))) {
             LockRequest held = fresh(NAME);
             token(answered(() -> started.tryAcquire(held)));
-            until(LIMIT, () -> answered(() -> backend.renew(held)) == Ownership.HELD);
-            assertThat(ask(master, Command.EXISTS, KEY))
-                    .as("the answer of the former master")
-                    .isEqualTo(0L);
+            // The former master runs the script, but its grant does not count.
+            contended(answered(() -> backend.tryAcquire(fresh(NAME))));
+            assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
         }
     }
 
@@ -141,9 +137,9 @@ class RedisClusterFailoverIT {
         assertThat(token(answered(() -> backend.tryAcquire(renewed)))).isEqualTo(token);
     }
 
-    /** The loss that docs/backends/redis.md describes. */
+    
     @Test
-    void aFailoverToALaggingReplicaLosesTheLockButNotTheOrderOfTokens() {
+    void aGrantThatTheReplicaLacksIsWrittenBackAfterAFailover() {
         RedisServer replica = cluster.replicaOf(master);
         LockRequest held = fresh(NAME, LIMIT.multipliedBy(2));
         replica.pause();
@@ -157,9 +153,8 @@ class RedisClusterFailoverIT {
         }
         cluster.awaitPromotion(master);
 
-        LockRequest overlapping = fresh(NAME);
-        assertThat(token(answered(() -> backend.tryAcquire(overlapping)))).isGreaterThan(token);
-        assertThat(answered(() -> backend.renew(held))).isEqualTo(Ownership.OTHER_OWNER);
+        contended(answered(() -> backend.tryAcquire(fresh(NAME))));
+        assertThat(token(answered(() -> backend.tryAcquire(held)))).isEqualTo(token);
     }
 
     /** The ways in which a replica takes over. The backend notices each by another error. */

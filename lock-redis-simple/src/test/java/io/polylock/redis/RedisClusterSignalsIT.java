@@ -196,7 +196,7 @@ class RedisClusterSignalsIT {
             until(LONG, () -> channels(cluster, type) == 0);
             until(LONG, () -> subscribedConnections(cluster) == 0 && threads() == 0);
             assertThat(parts.threads)
-                    .extracting("timer.tasks", InstanceOfAssertFactories.COLLECTION)
+                    .extracting("workers.timer.tasks", InstanceOfAssertFactories.COLLECTION)
                     .hasSizeLessThan(500);
         }
     }
@@ -205,11 +205,10 @@ class RedisClusterSignalsIT {
     void aHundredThreadsThatWaitThreeSecondsSendAtMostSixRequests() throws Exception {
         RedisCluster cluster = use(ShardChannel.Type.SHARDED);
         ExecutorService threads = Executors.newFixedThreadPool(100);
-        try (LockManager holding = LockManager.open(cluster.url());
-                LockManager waiting = LockManager.open(cluster.url());
-                Lease held = holding.lock(NAME).tryAcquire().orElseThrow()) {
-            cluster.masters().forEach(master -> ask(master, Command.CONFIG, "RESETSTAT"));
-            List<CompletableFuture<Void>> all = Stream.generate(() -> CompletableFuture.runAsync(
+        try (LockBackend holder = LockBackend.open(BackendUrl.parse(cluster.url()))) { // an open one would ask who its master is
+            token(holder.tryAcquire(fresh(NAME)));
+        }
+        try (LockManager waiting = LockManager.open(cluster.url())) { cluster.masters().forEach(master -> ask(master, Command.CONFIG, "RESETSTAT")); List<CompletableFuture<Void>> all = Stream.generate(() -> CompletableFuture.runAsync(
                             () -> assertThatThrownBy(() -> waiting.lock(NAME).acquire(Duration.ofSeconds(3)))
                                     .isInstanceOf(LockTimeoutException.class),
                             threads))
@@ -222,7 +221,6 @@ class RedisClusterSignalsIT {
                 each.get(LONG.toSeconds(), TimeUnit.SECONDS);
             }
 
-            assertThat(held.isHeld()).isTrue();
             assertThat(calls(cluster, "eval") + calls(cluster, "evalsha") + calls(cluster, "ssubscribe") - before)
                     .isLessThanOrEqualTo(6L);
         } finally {

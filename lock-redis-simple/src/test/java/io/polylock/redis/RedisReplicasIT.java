@@ -71,15 +71,16 @@ class RedisReplicasIT {
     }
 
     @Test
-    void aFailoverToALaggingReplicaLosesAnUnacknowledgedGrant() {
+    void aGrantThatTheReplicaLacksIsWrittenBackAfterAFailover() {
         try (LockBackend backend = open("?prefix=lock:")) {
             LockRequest held = fresh(NAME);
-            long token = token(inAFailoverToALaggingReplica(() -> backend.tryAcquire(held)));
+            token(inAFailoverToALaggingReplica(() -> backend.tryAcquire(held)));
 
-            // two owners have a lease now; only the order of their fencing tokens protects their data
-            assertThat(granted(backend, fresh(NAME))).isGreaterThan(token);
+            TestRequests.contended(answered(() -> backend.tryAcquire(fresh(NAME))));
+            assertThat(answered(() -> backend.renew(held))).isEqualTo(Ownership.HELD);
         }
     }
+
 
     @Test
     void aGrantThatNeedsAnAcknowledgementIsNotLostInAFailover() {
@@ -223,7 +224,8 @@ class RedisReplicasIT {
                     @Override
                     public Object getOne() {
                         Object reply = super.getOne();
-                        if (reply instanceof byte[] && ReplyValues.text(reply).matches("1[0-9]{15}")) {
+                        Object ofScript = reply instanceof List<?> checked && checked.size() == 2 ? checked.getLast() : reply;
+ if (ReplyValues.text(ofScript).matches("1[0-9]{15}")) {
                             disconnect(); // after the fencing token of a grant
                         }
                         return reply;

@@ -272,7 +272,8 @@ class RedisSentinelIT {
         LockBackendException _ = failure(() -> backend.release(held));
         sentinels.master().restartEmpty();
 
-        assertThat(answered(() -> backend.release(held))).isEqualTo(Ownership.ABSENT);
+        assertThat(answered(() -> backend.renew(fresh("other")))).isEqualTo(Ownership.ABSENT);
+        assertThat(sentinels.master().ask("EXISTS", "lock:" + NAME)).as("the lease that was written back").containsExactly("1");
     }
 
     /** Their configuration starts at epoch 0 again, and is older than the known one. */
@@ -299,9 +300,9 @@ class RedisSentinelIT {
                 RedisServer outdated = sentinelOf(former);
                 LockBackend started =
                         open(sentinels.url().replace("//", "//" + outdated.host() + ":" + outdated.port() + ","))) {
-            token(started.tryAcquire(fresh(NAME)));
+            granted(started, fresh(NAME));
 
-            assertThat(former.ask("DBSIZE")).containsExactly("0");
+ assertThat(former.ask("DBSIZE")).containsExactly("0");
         }
     }
 
@@ -318,8 +319,8 @@ class RedisSentinelIT {
                 RedisServer alone = sentinelOf(former);
                 LockBackend misled = open(
                         sentinels.url().replaceFirst("/(\\w+)$", "," + alone.host() + ":" + alone.port() + "/$1"))) {
-            token(misled.tryAcquire(fresh(NAME)));
-            sentinels.sentinels().forEach(RedisServer::kill);
+            granted(misled, fresh(NAME));
+ sentinels.sentinels().forEach(RedisServer::kill);
             sentinels.replica().kill();
 
             for (int i = 0; i < 5; i++) {

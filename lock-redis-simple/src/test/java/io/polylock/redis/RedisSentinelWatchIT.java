@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
+import static io.polylock.servers.testing.TestRequests.answered;
+
 import static io.polylock.redis.RedisCommands.ask;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
@@ -69,8 +71,8 @@ class RedisSentinelWatchIT {
             announce(informed, next, 1);
 
             until(LIMIT, () -> connectionsOfBackend(former) == 0);
-            token(backend.tryAcquire(fresh(NAME)));
-            assertThat(ask(next, Command.EXISTS, "lock:" + NAME)).isEqualTo(1L);
+            token(answered(() -> backend.tryAcquire(fresh(NAME))));
+ assertThat(ask(next, Command.EXISTS, "lock:" + NAME)).isEqualTo(1L);
         }
         until(LIMIT, () -> connectionsOfBackend(informed) == 0);
     }
