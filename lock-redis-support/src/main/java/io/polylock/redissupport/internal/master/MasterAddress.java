@@ -96,7 +96,7 @@ public final class MasterAddress implements AutoCloseable {
         if (master.isAnonymous()) {
             warnOfAnonymity();
         } else if (replicasWithin.isPresent()) {
-            master.replicas().see(facts.replicasInSync());
+            master.replicas().see(facts);
         }
         masters.checkSettings(facts, name());
         master.heard(facts, masters.evictionOf(facts));

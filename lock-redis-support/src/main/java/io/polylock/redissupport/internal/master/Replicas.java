@@ -18,13 +18,21 @@ public final class Replicas {
     private final ExpiringFlag refusesWait;
     private final ExpiringFlag lackedLease;
     private volatile boolean permitsWait;
-    private volatile int inSync;
+    private boolean hasMissedWait;
+ private volatile int inSync;
     private volatile int required;
 
     Replicas(LockClock clock) {
         this.probation = new ExpiringFlag(clock);
         this.refusesWait = new ExpiringFlag(clock);
         this.lackedLease = new ExpiringFlag(clock);
+    }
+
+    /** A new replica is awaited until it misses a WAIT. It is then loading the data, and costs no further one. */
+    synchronized void see(ServerFacts facts) {
+        int newReplicas = facts.newReplicas();
+        hasMissedWait &= newReplicas > 0;
+        see(facts.replicasOnline() - (hasMissedWait ? newReplicas : 0));
     }
 
     /** Records how many replicas keep up. */
@@ -72,6 +80,7 @@ public final class Replicas {
     synchronized void lowerTo(int acknowledged) {
         if (acknowledged < inSync) {
             probation.setFor(PROBATION);
+ hasMissedWait = true;
         }
         required = Math.min(required, acknowledged);
         lackedLease.setFor(Master.RECENT);

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
  */
 public record ServerFacts(String text) {
 
-    /** A replica that has acknowledged nothing may still be loading the data. The lag is in seconds. */
-    private static final Pattern IN_SYNC = Pattern.compile("state=online,offset=[1-9][0-9]*,lag=[012]\\b");
+    /** The lag is in seconds. */
+    private static final Pattern ONLINE = Pattern.compile("state=online,offset=([0-9]+),lag=[012]\\b");
 
     private static final Pattern DATABASE = Pattern.compile("keys=([0-9]{1,15}),expires=([0-9]{1,15})");
 
@@ -45,9 +45,16 @@ public record ServerFacts(String text) {
         return number("repl_backlog_active") == 1;
     }
 
-    int replicasInSync() {
-        return (int) IN_SYNC.matcher(text).results().count();
+    int replicasOnline() {
+        return (int) ONLINE.matcher(text).results().count();
     }
+
+    /** The online replicas that have acknowledged nothing. Such a replica has just connected, or is still loading the data. */
+    int newReplicas() {
+        return (int) ONLINE.matcher(text).results().filter(replica -> replica.group(1).equals("0")).count();
+    }
+
+
 
     /** Returns whether fewer than 5 % of the keys have a TTL. */
     boolean hasFewExpiringKeys() {

@@ -109,6 +109,20 @@ class MastersTest {
         assertThat(SentinelView.confirm(see("a", "", LONG), views, asked)).isEqualTo(Boolean.parseBoolean(confirmed));
     }
 
+    @ParameterizedTest
+    @CsvSource({"online, 0, 0, 1, 0", "online, 7, 2, 1, 1", "online, 7, 3, 0, 0", "wait_bgsave, 0, 0, 0, 0"})
+    void aReplicaIsAwaitedIfItIsOnlineAndANewOneOnlyUntilItHasMissedAWait(String state, int offset, int lag, int atFirst, int later) {
+        ServerFacts facts = new ServerFacts("slave0:state=" + state + ",offset=" + offset + ",lag=" + lag + "\r\n");
+        Replicas replicas = new Replicas(clock);
+        replicas.see(facts);
+        assertThat(replicas.toAwait()).isEqualTo(atFirst);
+        replicas.lowerTo(0);
+        clock.advance(Duration.ofSeconds(10));
+        replicas.see(facts);
+        assertThat(replicas.toAwait()).isEqualTo(later);
+    }
+
+
     @Test
     void theLeaderOfAFailoverBacksThePromotedReplicaWhileItStillDescribesTheFormerMaster() {
         Master former = see("a", "", LONG);
