@@ -97,7 +97,10 @@ public final class RedissonLockBackend implements LockBackend {
         this.masters = new Masters(threads);
         this.calls = new ScriptCalls(internals, retention);
         this.checked = new CheckedRequests(
-                internals, executor, calls, new MasterAddresses(internals, executor, masters, new TopologyQueries(client), threads));
+                internals,
+                executor,
+                calls,
+                new MasterAddresses(internals, executor, masters, new TopologyQueries(client), threads));
         masters.leases()
                 .connect(
                         (lock, step, deadline) -> checked.run(

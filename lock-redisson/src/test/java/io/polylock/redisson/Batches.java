@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.Eventually.until;
+import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.RedisServer;
@@ -18,7 +16,9 @@ import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -51,7 +51,8 @@ final class Batches {
     /** Ends the leases. The backend then stops asking their masters, which would occupy a connection of a later batch. */
     void releaseAll() {
         sent.forEach((request, answer) -> {
-            if (answer.handle((acquisition, _) -> acquisition instanceof Acquisition.Granted).join()) {
+            if (answer.handle((acquisition, _) -> acquisition instanceof Acquisition.Granted)
+                    .join()) {
                 var _ = answered(() -> backend.release(request));
             }
         });

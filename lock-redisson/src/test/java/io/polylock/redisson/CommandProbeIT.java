@@ -14,13 +14,13 @@ import io.polylock.spi.LockBackend;
 import io.polylock.tck.FaultProxy;
 import io.polylock.tck.RequestReader;
 import java.io.IOException;
-import java.util.logging.Level;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.logging.Level;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -59,8 +59,8 @@ class CommandProbeIT {
     @ParameterizedTest
     @CsvSource({"INFO, permit INFO", "WAIT, does not permit WAIT"})
     void aProxyThatClosesTheConnectionGetsLocksWithAWarning(String command, String warning) throws IOException {
-        List<String> warnings = warningsBehind(
-                request -> request.contains("\n" + command + "\r") ? RequestReader.Kind.END : RequestReader.Kind.UPKEEP);
+        List<String> warnings = warningsBehind(request ->
+                request.contains("\n" + command + "\r") ? RequestReader.Kind.END : RequestReader.Kind.UPKEEP);
 
         assertThat(warnings).singleElement().asString().contains(warning);
     }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.TestRequests.answered;
-import static io.polylock.redisson.Confirmation.grantElsewhere;
 import static io.polylock.redisson.Confirmation.assertUnconfirmed;
+import static io.polylock.redisson.Confirmation.grantElsewhere;
+import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -148,7 +148,8 @@ class RedirectedAcknowledgementIT {
                 .orElseThrow();
     }
 
-    private static void assertNeedsReplica(LockBackend backend, LockRequest lease, RedisCluster cluster, RedisServer master) {
+    private static void assertNeedsReplica(
+            LockBackend backend, LockRequest lease, RedisCluster cluster, RedisServer master) {
         for (Runnable request : List.<Runnable>of(() -> backend.renew(lease), () -> backend.tryAcquire(lease))) {
             withoutReplicaAndArbiter(cluster, master, () -> assertUnconfirmed(Outcome.UNKNOWN, request));
             assertThat(answered(() -> backend.renew(lease))).isEqualTo(Ownership.HELD);

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import static io.polylock.servers.testing.TestRequests.granted;
-import static io.polylock.redisson.Confirmation.introduce;
-import static io.polylock.redisson.Confirmation.grantElsewhere;
 import static io.polylock.redisson.Confirmation.assertUnconfirmed;
+import static io.polylock.redisson.Confirmation.grantElsewhere;
+import static io.polylock.redisson.Confirmation.introduce;
 import static io.polylock.servers.testing.HastyRequests.ANSWER_WITHIN;
 import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.List;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
@@ -25,6 +23,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
@@ -89,7 +89,8 @@ class RedissonReplicasIT {
                 var _ = switch (step) {
                     case "grant" -> backend.tryAcquire(fresh("wanted"));
                     case "renewal" -> backend.renew(held);
-                    case "hand-over" -> backend.feature(Handover.class).orElseThrow().handOver(held.owner(), fresh("held"));
+                    case "hand-over" ->
+                        backend.feature(Handover.class).orElseThrow().handOver(held.owner(), fresh("held"));
                     default -> backend.release(held);
                 };
             });
@@ -113,7 +114,8 @@ class RedissonReplicasIT {
 
             sentinels.sentinels().forEach(RedisServer::restart);
             Eventually.until(
-                    Duration.ofSeconds(20), () -> sentinels.master().ask("EXISTS", "undone").equals(List.of("0")));
+                    Duration.ofSeconds(20),
+                    () -> sentinels.master().ask("EXISTS", "undone").equals(List.of("0")));
         }
     }
 
@@ -151,7 +153,8 @@ class RedissonReplicasIT {
             token(backend.tryAcquire(held));
             assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
             assertThat(backend.release(held)).isEqualTo(Ownership.HELD);
-            assertThat(sentinels.master().ask("INFO", "commandstats").getFirst()).doesNotContain("cmdstat_wait");
+            assertThat(sentinels.master().ask("INFO", "commandstats").getFirst())
+                    .doesNotContain("cmdstat_wait");
         } finally {
             unchecked.shutdown();
         }

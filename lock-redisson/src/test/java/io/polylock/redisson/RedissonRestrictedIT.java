@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;

@@ -2,11 +2,11 @@
 package io.polylock.redisson;
 
 import io.polylock.redisson.internal.config.OwnedRedissonClient;
+import io.polylock.redissupport.internal.UrlOptions;
 import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServerOptions;
-import io.polylock.spi.LockBackend;
-import io.polylock.redissupport.internal.UrlOptions;
 import io.polylock.spi.BackendUrl;
+import io.polylock.spi.LockBackend;
 import io.polylock.tck.LockBackendTck;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -47,7 +47,9 @@ class RedissonSentinelTckIT extends LockBackendTck {
     protected LockBackend createBackend() {
         try {
             return RedissonLockBackend.owning(
-                    new OwnedRedissonClient(Config.fromYAML(file.toFile())), url, new UrlOptions(BackendUrl.parse(url)));
+                    new OwnedRedissonClient(Config.fromYAML(file.toFile())),
+                    url,
+                    new UrlOptions(BackendUrl.parse(url)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,25 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import static io.polylock.servers.testing.TestRequests.answered;
-import static io.polylock.servers.testing.TestRequests.granted;
-import static io.polylock.redisson.Confirmation.introduce;
-import static io.polylock.redisson.Confirmation.grantElsewhere;
 import static io.polylock.redisson.Confirmation.assertUnconfirmed;
+import static io.polylock.redisson.Confirmation.grantElsewhere;
+import static io.polylock.redisson.Confirmation.introduce;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.failure;
+import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.polylock.servers.ServerProxy;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockMode;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
+import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.Readers;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BatchRenewal;
@@ -36,6 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;

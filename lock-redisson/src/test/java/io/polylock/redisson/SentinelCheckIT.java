@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import static org.assertj.core.api.Assertions.catchThrowable;
-import static io.polylock.servers.testing.TestRequests.answered;
-import static io.polylock.redisson.Confirmation.introduce;
-import static io.polylock.redisson.Confirmation.grantElsewhere;
 import static io.polylock.redisson.Confirmation.assertUnconfirmed;
+import static io.polylock.redisson.Confirmation.grantElsewhere;
+import static io.polylock.redisson.Confirmation.introduce;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
-import org.redisson.config.SentinelServersConfig;
-import java.util.function.Consumer;
-import io.polylock.LockMode;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockMode;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServer;
@@ -25,6 +23,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
+import org.redisson.config.SentinelServersConfig;
 import redis.clients.jedis.Jedis;
 
 /** The answer of a master without a replica counts only if the sentinels confirm that master. */
@@ -163,7 +163,8 @@ class SentinelCheckIT {
     /** The client knows only one sentinel. The others may be replacing the master behind a partition. */
     @Test
     void theOnlySentinelOfAClientConfirmsTheMasterWhileItReachesAQuorum() {
-        connect(config -> config.setSentinelsDiscovery(false).setCheckSentinelsList(false).setScanInterval(NEVER));
+        connect(config ->
+                config.setSentinelsDiscovery(false).setCheckSentinelsList(false).setScanInterval(NEVER));
         killReplica();
         assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
 

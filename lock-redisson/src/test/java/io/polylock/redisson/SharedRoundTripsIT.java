@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import static io.polylock.redisson.Confirmation.introduce;
 import static io.polylock.redisson.Confirmation.grantElsewhere;
+import static io.polylock.redisson.Confirmation.introduce;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.LockMode;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockMode;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.JedisClients;

@@ -35,7 +35,10 @@ public record ClusterView(String nodes) {
     }
 
     private Optional<String> voter() {
-        return masters().filter(node -> node.flags.contains("myself")).map(Node::name).findFirst();
+        return masters()
+                .filter(node -> node.flags.contains("myself"))
+                .map(Node::name)
+                .findFirst();
     }
 
     private boolean reaches(String name) {

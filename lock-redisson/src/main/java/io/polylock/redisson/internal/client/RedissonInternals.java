@@ -318,7 +318,8 @@ public final class RedissonInternals {
     private static void execute(CommandBatchService batch, List<Sent> scripts) {
         Future<?> _ = Futures.started(batch::executeAsync).whenComplete((_, failure) -> {
             if (failure == null) {
-                scripts.forEach(script -> script.replicas.ifPresent(replicas -> replicas.complete(WaitArgument.NOT_ASKED)));
+                scripts.forEach(
+                        script -> script.replicas.ifPresent(replicas -> replicas.complete(WaitArgument.NOT_ASKED)));
             } else {
                 failOpenReplies(scripts, failure);
             }

@@ -68,7 +68,8 @@ public final class TopologyQueries {
         }
         return addresses.stream()
                 .map(address -> onNewConnection(
-                        () -> manager().createClient(NodeType.SENTINEL, address, null), connection -> view(connection, config.getMasterName())))
+                        () -> manager().createClient(NodeType.SENTINEL, address, null),
+                        connection -> view(connection, config.getMasterName())))
                 .toList();
     }
 
@@ -98,7 +99,9 @@ public final class TopologyQueries {
                 .thenCombine(
                         nodes,
                         (facts, all) -> new NodeAnswer(
-                                address, new ServerFacts(ReplyValues.text(facts)).id(), new ClusterView(ReplyValues.text(all))));
+                                address,
+                                new ServerFacts(ReplyValues.text(facts)).id(),
+                                new ClusterView(ReplyValues.text(all))));
     }
 
     /** The answer to {@code INFO replication} on a new connection to the master of a key. Its name is resolved again. */

@@ -54,8 +54,7 @@ public final class CheckedRequests {
     private record Round(RoundTrip trip, String server, int runs) {}
 
     /** A script on its way. */
-    private record Checked(
-            Round round, ScriptRequest request, List<String> check, Optional<RoundTrip.Wait> replicas) {
+    private record Checked(Round round, ScriptRequest request, List<String> check, Optional<RoundTrip.Wait> replicas) {
 
         RoundTrip trip() {
             return round.trip;
@@ -115,9 +114,12 @@ public final class CheckedRequests {
             Deadline deadline,
             Function<List<ScriptRequest>, List<Sent>> withoutWait) {
         RoundTrip trip = round.trip;
-        // A new master often has no replica, and a WAIT for those of the last one would block each of its connections in vain.
-        Optional<RoundTrip.Wait> wait = round.server.equals(lastServer) &&
-                requests.stream().anyMatch(each -> each.call().step().awaitsReplicas()) ? trip.waitInPacket(deadline) : Optional.empty();
+        // A new master often has no replica, and a WAIT for those of the last one would block each of its connections
+        // in vain.
+        Optional<RoundTrip.Wait> wait = round.server.equals(lastServer)
+                        && requests.stream().anyMatch(each -> each.call().step().awaitsReplicas())
+                ? trip.waitInPacket(deadline)
+                : Optional.empty();
         List<Optional<LockBackendException>> refusals = new ArrayList<>(requests.size());
         List<Checked> admitted = new ArrayList<>(requests.size());
         List<ScriptRequest> written = new ArrayList<>(requests.size());
@@ -202,7 +204,8 @@ public final class CheckedRequests {
         if (runs == MOST_RUNS) {
             throw new LockBackendException(
                     Outcome.UNKNOWN,
-                    executor.serverName() + " applied it, but its replicas could not be asked; whether it would survive a failover is unknown");
+                    executor.serverName()
+                            + " applied it, but its replicas could not be asked; whether it would survive a failover is unknown");
         }
         RoundTrip trip = addresses.of(script.key()).expecting(master);
         return send(new Round(trip, addresses.serverOf(script.key()), runs), script.request);

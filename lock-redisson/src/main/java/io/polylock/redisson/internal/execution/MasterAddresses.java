@@ -35,7 +35,11 @@ public final class MasterAddresses {
     private volatile boolean showsMaster;
 
     public MasterAddresses(
-            RedissonInternals internals, ScriptExecutor executor, Masters masters, TopologyQueries queries, BackendThreads threads) {
+            RedissonInternals internals,
+            ScriptExecutor executor,
+            Masters masters,
+            TopologyQueries queries,
+            BackendThreads threads) {
         this.internals = internals;
         this.executor = executor;
         this.masters = masters;

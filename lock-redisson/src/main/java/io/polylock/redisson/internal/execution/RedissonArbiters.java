@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.execution;
 
-import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.redisson.internal.client.ClusterView;
 import io.polylock.redisson.internal.client.RedissonErrors;
@@ -10,6 +9,7 @@ import io.polylock.redisson.internal.client.TopologyQueries;
 import io.polylock.redisson.internal.client.TopologyQueries.NodeAnswer;
 import io.polylock.redisson.internal.client.TopologyQueries.SentinelAnswer;
 import io.polylock.redissupport.internal.OneTimeLog;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.master.Arbiter;
 import io.polylock.redissupport.internal.master.Majority;
 import io.polylock.redissupport.internal.master.Master;
@@ -113,8 +113,8 @@ final class RedissonArbiters {
                         .orElseThrow()))
                 .toList();
         return Majority.answers(threads, own, 1, deadline).stream()
-                .anyMatch(view -> view.isBackedBy(
-                        Majority.answers(threads, questions, view.majority(), deadline).stream()
+                .anyMatch(
+                        view -> view.isBackedBy(Majority.answers(threads, questions, view.majority(), deadline).stream()
                                 .map(NodeAnswer::view)
                                 .toList()));
     }

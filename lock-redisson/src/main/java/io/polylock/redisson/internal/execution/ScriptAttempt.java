@@ -41,7 +41,12 @@ final class ScriptAttempt {
         ScriptProgress handle(Sent answered, Object reply);
     }
 
-    private ScriptAttempt(ScriptExecutor executor, RedissonInternals internals, Sent sent, Supplier<ScriptRequest> asText, int number) {
+    private ScriptAttempt(
+            ScriptExecutor executor,
+            RedissonInternals internals,
+            Sent sent,
+            Supplier<ScriptRequest> asText,
+            int number) {
         this.executor = executor;
         this.internals = internals;
         this.sent = sent;
@@ -50,7 +55,8 @@ final class ScriptAttempt {
     }
 
     /** @param asText the request that is sent if the server does not know the digest */
-    static ScriptAttempt first(ScriptExecutor executor, RedissonInternals internals, Sent sent, Supplier<ScriptRequest> asText) {
+    static ScriptAttempt first(
+            ScriptExecutor executor, RedissonInternals internals, Sent sent, Supplier<ScriptRequest> asText) {
         return new ScriptAttempt(executor, internals, sent, asText, 1);
     }
 

@@ -73,7 +73,8 @@ public final class ScriptExecutor implements AutoCloseable {
     /** Returns at once. The client must be connected. */
     ScriptProgress send(ScriptCall call, Deadline deadline) {
         Sent sent = internals.sendDigest(new ScriptRequest(call, deadline));
-        return ScriptAttempt.first(this, internals, sent, sent::request).expectReply((_, reply) -> new ScriptProgress.Done(reply));
+        return ScriptAttempt.first(this, internals, sent, sent::request)
+                .expectReply((_, reply) -> new ScriptProgress.Done(reply));
     }
 
     /**
@@ -177,8 +178,7 @@ public final class ScriptExecutor implements AutoCloseable {
     }
 
     /** Runs a task on the connections to the master of a key. Returns false if it has not ended by the deadline. */
-    private boolean tryOnConnections(
-            String key, Function<BrokenConnections, Future<?>> task, Deadline deadline) {
+    private boolean tryOnConnections(String key, Function<BrokenConnections, Future<?>> task, Deadline deadline) {
         try {
             var _ = await(task.apply(internals.connections(key)), deadline);
             return true;

@@ -10,8 +10,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ClusterViewTest {
 
-    private final ClusterView own = view(
-            node("a", "myself,master", "0-9"), node("b", "master", "10-19"), node("c", "master,fail?", "20-29"));
+    private final ClusterView own =
+            view(node("a", "myself,master", "0-9"), node("b", "master", "10-19"), node("c", "master,fail?", "20-29"));
 
     @Test
     void aMasterNeedsMostOfTheMastersThatItKnows() {
