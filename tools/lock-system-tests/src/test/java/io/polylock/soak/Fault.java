@@ -72,7 +72,8 @@ record Fault(Duration after, Kind kind, int node, int worker, Duration length) {
             case PAUSE -> random.nextLong(ttl / 10, ttl * 7 / 10);
             case LONG_PAUSE, SUSPENSION -> random.nextLong(ttl * 6 / 5, ttl * 3);
             case FAILOVER, DISCONNECT, CUT_REPLY, LOST_REPLY -> ttl / 10;
-            case RESTART, EMPTY_RESTART, LATE_REQUEST, LATE_REPLY, DEATH -> random.nextLong(ttl / 20, ttl * 5 / 2);
+            case EMPTY_RESTART -> random.nextLong(ttl / 20, ttl); // so that leases outlast it
+            case RESTART, LATE_REQUEST, LATE_REPLY, DEATH -> random.nextLong(ttl / 20, ttl * 5 / 2);
         };
         return new Fault(after, kind, random.nextInt(nodes), random.nextInt(workers), Duration.ofMillis(millis));
     }
