@@ -104,7 +104,7 @@ final class LuaBlocks {
             end
             """;
 
-    /** Needs {@link #IS_HELD_BY} and {@code owner}. Sets {@code field} and {@code holder} as {@link Restorer} needs it. */
+    /** Needs {@link #IS_HELD_BY} and {@code owner}. Sets {@code field} and {@code holder} as {@code Restorer} needs it. */
     static final String HOLDER = """
             -- The only field of the lock. It is empty for another object, and for a user who may not read it.
             local field = is_held_by(owner) and owner
