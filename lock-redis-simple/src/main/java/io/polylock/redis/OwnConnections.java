@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
+import io.polylock.spi.Deadline;
+
 import io.polylock.redis.internal.cluster.ClusterArbiter;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
 import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
@@ -78,12 +80,13 @@ final class OwnConnections {
         if (url.options().replicas() != RedisOptions.ALL_IN_SYNC) {
             return Arbiter.NONE;
         }
-        return Arbiter.ofAddress(deadline -> {
-            try (DirectConnectionPool once = subscriberPool(address)) {
-                return ReplyValues.text(
-                        once.ask(new CommandArguments(Command.INFO).addObjects("replication"), deadline));
-            }
-        });
+        return Arbiter.ofAddress(deadline -> replicationOnNewConnection(address, deadline));
+    }
+
+    private String replicationOnNewConnection(Host server, Deadline deadline) {
+        try (DirectConnectionPool once = subscriberPool(server)) {
+            return ReplyValues.text(once.ask(new CommandArguments(Command.INFO).addObjects("replication"), deadline));
+        }
     }
 
     NodeExecutor executor(ConnectionPool pool, Arbiter arbiter) {
@@ -107,7 +110,7 @@ final class OwnConnections {
                 new SentinelConnectionPool(locator, this::subscriberPool),
                 new SentinelArbiter(
                         threads,
-                        url.hosts().stream().distinct().map(sentinels()).toList()));
+                        url.hosts().stream().distinct().map(sentinels()).toList(), this::replicationOnNewConnection));
     }
 
     private RedisBackendBuilder forMaster(ConnectionPool pool, ConnectionPool subscriberPool, Arbiter arbiter) {

@@ -13,7 +13,7 @@ public interface Arbiter extends AutoCloseable {
     /**
      * Returns whether a server is still the master. Runs on a thread of the backend.
      *
-     * @throws LockBackendException if there is no answer, which is no confirmation
+     * @throws RuntimeException if there is no answer, which is no confirmation
      */
     boolean confirms(Master master, Deadline deadline);
 

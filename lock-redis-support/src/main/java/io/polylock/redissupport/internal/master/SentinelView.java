@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redissupport.internal.master;
 
+import io.polylock.spi.BackendUrl.Host;
+import java.util.function.Function;
+import java.util.HashMap;
+import java.util.OptionalInt;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
 import java.util.List;
 import java.util.Map;
 
@@ -15,10 +22,13 @@ public record SentinelView(Map<String, String> fields, boolean reachesQuorum) {
     /**
      * Returns whether most of the sentinels that were asked reach the master, and none is replacing it or knows a successor. If they are
      * no majority of all sentinels, one of them must reach such a majority.
+     *
+     * @param info returns the answer to {@code INFO replication} at an address. A sentinel learns the process of its master up to 10 s late
      */
-    public static boolean confirm(Master master, List<SentinelView> views, int asked) {
-        List<SentinelView> backers =
-                views.stream().filter(view -> view.reaches(master)).toList();
+    public static boolean confirm(Master master, List<SentinelView> views, int asked, Function<Host, String> info) {
+        Map<Host, Boolean> leadsToMaster = new HashMap<>();
+        Predicate<Host> isOfMaster = address -> leadsToMaster.computeIfAbsent(address, _ -> hasId(master, () -> info.apply(address)));
+        List<SentinelView> backers = views.stream().filter(view -> view.reaches(master, isOfMaster)).toList();
         long epoch = backers.stream()
                 .mapToLong(view -> view.number("config-epoch"))
                 .max()
@@ -32,10 +42,26 @@ public record SentinelView(Map<String, String> fields, boolean reachesQuorum) {
                 && (backers.size() > all / 2 || backers.stream().anyMatch(SentinelView::reachesQuorum));
     }
 
-    private boolean reaches(Master master) {
-        boolean isKnown = master.process().equals(fields.get("runid"));
-        return hasPromoted() ? !isKnown : (isKnown || master.isAnonymous()) && !has("s_down") && !has("disconnected");
+    private static boolean hasId(Master master, Supplier<String> info) {
+        try {
+            return new ServerFacts(info.get()).id().equals(master.id());
+        } catch (RuntimeException noAnswer) {
+            return false;
+        }
     }
+
+    private boolean reaches(Master master, Predicate<Host> isOfMaster) {
+        String process = fields.getOrDefault("runid", "");
+        if (hasPromoted()) {
+            return !process.isEmpty() && !process.equals(master.process());
+        }
+        return !has("s_down")
+                && !has("disconnected")
+                && (master.isAnonymous()
+                        || process.equals(master.process())
+                        || isOfMaster.test(new Host(fields.getOrDefault("ip", ""), OptionalInt.of((int) number("port")))));
+    }
+
 
     /** The leader of a failover has the new epoch, but describes the former master until all replicas have copied the new one. */
     private boolean hasPromoted() {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redissupport.internal.master;
 
+import io.polylock.spi.BackendUrl.Host;
+import java.util.function.Function;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.memory.VirtualClock;
@@ -106,7 +109,7 @@ class MastersTest {
                                 "2"),
                         Boolean.parseBoolean(words[3])))
                 .toList();
-        assertThat(SentinelView.confirm(see("a", "", LONG), views, asked)).isEqualTo(Boolean.parseBoolean(confirmed));
+        assertThat(SentinelView.confirm(see("a", "", LONG), views, asked, _ -> "")).isEqualTo(Boolean.parseBoolean(confirmed));
     }
 
     @ParameterizedTest
@@ -124,6 +127,17 @@ class MastersTest {
 
 
     @Test
+    void aSentinelThatDoesNotKnowTheProcessYetBacksTheServerAtTheAddressThatItNames() {
+        Master former = see("a", "", LONG);
+        Master promoted = see("b", "a", LONG);
+        List<SentinelView> views = List.of(new SentinelView(Map.of("runid", "", "ip", "second", "port", "1"), true));
+        Function<Host, String> info = server -> server.name().equals("second") ? "# Replication\r\nmaster_replid:b\r\n" : "";
+
+        assertThat(SentinelView.confirm(promoted, views, 1, info)).isTrue();
+        assertThat(SentinelView.confirm(former, views, 1, info)).isFalse();
+    }
+
+    @Test
     void theLeaderOfAFailoverBacksThePromotedReplicaWhileItStillDescribesTheFormerMaster() {
         Master former = see("a", "", LONG);
         Master promoted = see("b", "a", LONG);
@@ -132,8 +146,8 @@ class MastersTest {
         SentinelView informed = new SentinelView(Map.of("runid", "b", "config-epoch", "2", "num-other-sentinels", "2"), true);
         SentinelView uninformed = new SentinelView(Map.of("runid", "a", "config-epoch", "1", "num-other-sentinels", "2"), true);
 
-        assertThat(SentinelView.confirm(promoted, List.of(leader, informed), 3)).isTrue();
-        assertThat(SentinelView.confirm(former, List.of(leader, uninformed, uninformed), 3)).isFalse();
+        assertThat(SentinelView.confirm(promoted, List.of(leader, informed), 3, _ -> "")).isTrue();
+        assertThat(SentinelView.confirm(former, List.of(leader, uninformed, uninformed), 3, _ -> "")).isFalse();
     }
 
     private Master see(String id, String formerId, Duration uptime) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.client;
 
+import io.polylock.spi.BackendUrl.Host;
+
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.engine.internal.support.Futures;
 import io.polylock.redissupport.internal.ReplyValues;
@@ -71,6 +73,14 @@ public final class TopologyQueries {
                         () -> manager().createClient(NodeType.SENTINEL, address, null),
                         connection -> view(connection, config.getMasterName())))
                 .toList();
+    }
+
+    /** The answer to {@code INFO replication} on a new connection to a server that a sentinel has named. */
+    public CompletableFuture<Object> askServerOfSentinels(Host server) {
+        String scheme = new RedisURI(client.getConfig().useSentinelServers().getSentinelAddresses().getFirst()).getScheme();
+        RedisURI address = manager().getServiceManager().toURI(scheme, server.name(), Integer.toString(server.port().orElseThrow()));
+        return onNewConnection(
+                () -> manager().createClient(NodeType.MASTER, address, null), connection -> connection.async(StringCodec.INSTANCE, INFO));
     }
 
     private static CompletionStage<SentinelAnswer> view(RedisConnection sentinel, String service) {

@@ -79,7 +79,7 @@ final class RedissonArbiters {
                 .forEach(answer -> views.put(answer.sentinel(), answer.view()));
         return views.isEmpty()
                 ? isForbidden(questions)
-                : SentinelView.confirm(master, List.copyOf(views.values()), questions.size());
+                : SentinelView.confirm(master, List.copyOf(views.values()), questions.size(), server -> ReplyValues.text(executor.await(queries.askServerOfSentinels(server), deadline)));
     }
 
     /** Redisson does not need the command, so a user of the sentinels may lack the permission for it. */
