@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.soak;
 
+import io.polylock.Lease;
+import io.polylock.LockManager;
+import io.polylock.ReleaseOutcome;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.ReadLeases;
@@ -46,7 +49,11 @@ record Soak(long seed, Duration length) {
             }
             reports.requireGrants(LIMIT);
             long from = System.nanoTime();
-            causeFaults(store, workers, pastFaults);
+            if (store.ofServers().contains(Fault.Kind.EMPTY_RESTART)) {
+                causeFaultsUnderLease(store, workers, pastFaults, reports);
+            } else {
+                causeFaults(store, workers, pastFaults);
+            }
             reports.requireGrants(LIMIT);
             long until = System.nanoTime();
             workers.forEach(ProxiedWorker::askToEnd);
@@ -76,6 +83,19 @@ record Soak(long seed, Duration length) {
         return Stream.generate(() -> "tck/" + new UUID(random.nextLong(), random.nextLong()))
                 .limit(count)
                 .toList();
+    }
+
+    /** Few leases of the workers outlast a restart. This one has the default TTL, and must survive each. */
+    private void causeFaultsUnderLease(
+            SoakStore store, List<ProxiedWorker> workers, List<PastFault> pastFaults, Recorder recorder)
+            throws InterruptedException, ExecutionException {
+        try (LockManager manager = LockManager.open(store.url())) {
+            Lease lease = manager.lock("kept").acquire(LIMIT);
+            causeFaults(store, workers, pastFaults);
+            if (!lease.isHeld() || lease.release() == ReleaseOutcome.NOT_HELD) {
+                recorder.recordError("a lease did not survive the restarts");
+            }
+        }
     }
 
     private void causeFaults(SoakStore store, List<ProxiedWorker> workers, List<PastFault> pastFaults)
