@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import io.polylock.spi.Deadline;
-
 import io.polylock.redis.internal.cluster.ClusterArbiter;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
 import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
@@ -29,6 +27,7 @@ import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.master.Arbiter;
 import io.polylock.redissupport.internal.master.Masters;
 import io.polylock.spi.BackendUrl.Host;
+import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import java.util.Optional;
 import java.util.function.Function;
@@ -110,7 +109,8 @@ final class OwnConnections {
                 new SentinelConnectionPool(locator, this::subscriberPool),
                 new SentinelArbiter(
                         threads,
-                        url.hosts().stream().distinct().map(sentinels()).toList(), this::replicationOnNewConnection));
+                        url.hosts().stream().distinct().map(sentinels()).toList(),
+                        this::replicationOnNewConnection));
     }
 
     private RedisBackendBuilder forMaster(ConnectionPool pool, ConnectionPool subscriberPool, Arbiter arbiter) {

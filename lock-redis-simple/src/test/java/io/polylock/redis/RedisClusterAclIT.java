@@ -159,9 +159,10 @@ class RedisClusterAclIT {
             after = inspection.list(after, 10, HastyRequests.ANSWER_WITHIN).next();
         } while (after.isPresent());
         for (int i = 0; i < 2; i++) { // a script is sent as text once for each of its two forms
- contended(backend.tryAcquire(fresh(NAME)));
- }
- other.release(held); listener.awaitRelease();
+            contended(backend.tryAcquire(fresh(NAME)));
+        }
+        other.release(held);
+        listener.awaitRelease();
         token(other.tryAcquire(held));
         contended(backend.tryAcquire(fresh(NAME))); // returns to the front of the waiting list, by LPUSH
         inspection.revoke(held.name(), HastyRequests.ANSWER_WITHIN);

@@ -137,7 +137,6 @@ class RedisClusterFailoverIT {
         assertThat(token(answered(() -> backend.tryAcquire(renewed)))).isEqualTo(token);
     }
 
-    
     @Test
     void aGrantThatTheReplicaLacksIsWrittenBackAfterAFailover() {
         RedisServer replica = cluster.replicaOf(master);

@@ -205,10 +205,13 @@ class RedisClusterSignalsIT {
     void aHundredThreadsThatWaitThreeSecondsSendAtMostSixRequests() throws Exception {
         RedisCluster cluster = use(ShardChannel.Type.SHARDED);
         ExecutorService threads = Executors.newFixedThreadPool(100);
-        try (LockBackend holder = LockBackend.open(BackendUrl.parse(cluster.url()))) { // an open one would ask who its master is
+        try (LockBackend holder =
+                LockBackend.open(BackendUrl.parse(cluster.url()))) { // an open one would ask who its master is
             token(holder.tryAcquire(fresh(NAME)));
         }
-        try (LockManager waiting = LockManager.open(cluster.url())) { cluster.masters().forEach(master -> ask(master, Command.CONFIG, "RESETSTAT")); List<CompletableFuture<Void>> all = Stream.generate(() -> CompletableFuture.runAsync(
+        try (LockManager waiting = LockManager.open(cluster.url())) {
+            cluster.masters().forEach(master -> ask(master, Command.CONFIG, "RESETSTAT"));
+            List<CompletableFuture<Void>> all = Stream.generate(() -> CompletableFuture.runAsync(
                             () -> assertThatThrownBy(() -> waiting.lock(NAME).acquire(Duration.ofSeconds(3)))
                                     .isInstanceOf(LockTimeoutException.class),
                             threads))

@@ -81,7 +81,6 @@ class RedisReplicasIT {
         }
     }
 
-
     @Test
     void aGrantThatNeedsAnAcknowledgementIsNotLostInAFailover() {
         try (LockBackend careful = open("?replicas=1&replicasWithin=200");
@@ -224,8 +223,9 @@ class RedisReplicasIT {
                     @Override
                     public Object getOne() {
                         Object reply = super.getOne();
-                        Object ofScript = reply instanceof List<?> checked && checked.size() == 2 ? checked.getLast() : reply;
- if (ReplyValues.text(ofScript).matches("1[0-9]{15}")) {
+                        Object ofScript =
+                                reply instanceof List<?> checked && checked.size() == 2 ? checked.getLast() : reply;
+                        if (ReplyValues.text(ofScript).matches("1[0-9]{15}")) {
                             disconnect(); // after the fencing token of a grant
                         }
                         return reply;

@@ -273,7 +273,9 @@ class RedisSentinelIT {
         sentinels.master().restartEmpty();
 
         assertThat(answered(() -> backend.renew(fresh("other")))).isEqualTo(Ownership.ABSENT);
-        assertThat(sentinels.master().ask("EXISTS", "lock:" + NAME)).as("the lease that was written back").containsExactly("1");
+        assertThat(sentinels.master().ask("EXISTS", "lock:" + NAME))
+                .as("the lease that was written back")
+                .containsExactly("1");
     }
 
     /** Their configuration starts at epoch 0 again, and is older than the known one. */
@@ -302,7 +304,7 @@ class RedisSentinelIT {
                         open(sentinels.url().replace("//", "//" + outdated.host() + ":" + outdated.port() + ","))) {
             granted(started, fresh(NAME));
 
- assertThat(former.ask("DBSIZE")).containsExactly("0");
+            assertThat(former.ask("DBSIZE")).containsExactly("0");
         }
     }
 
@@ -320,7 +322,7 @@ class RedisSentinelIT {
                 LockBackend misled = open(
                         sentinels.url().replaceFirst("/(\\w+)$", "," + alone.host() + ":" + alone.port() + "/$1"))) {
             granted(misled, fresh(NAME));
- sentinels.sentinels().forEach(RedisServer::kill);
+            sentinels.sentinels().forEach(RedisServer::kill);
             sentinels.replica().kill();
 
             for (int i = 0; i < 5; i++) {

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import static io.polylock.servers.testing.TestRequests.answered;
-
 import static io.polylock.redis.RedisCommands.ask;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.HastyRequests.watch;
+import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -72,7 +71,7 @@ class RedisSentinelWatchIT {
 
             until(LIMIT, () -> connectionsOfBackend(former) == 0);
             token(answered(() -> backend.tryAcquire(fresh(NAME))));
- assertThat(ask(next, Command.EXISTS, "lock:" + NAME)).isEqualTo(1L);
+            assertThat(ask(next, Command.EXISTS, "lock:" + NAME)).isEqualTo(1L);
         }
         until(LIMIT, () -> connectionsOfBackend(informed) == 0);
     }

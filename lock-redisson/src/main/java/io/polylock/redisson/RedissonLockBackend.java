@@ -102,10 +102,7 @@ public final class RedissonLockBackend implements LockBackend {
                 calls,
                 new MasterAddresses(internals, executor, masters, new TopologyQueries(client), threads));
         masters.leases()
-                .connect(
-                        (lock, step, deadline) -> checked.run(
-                                ScriptCalls.nothing(internals.key(lock)).as(step), deadline),
-                        retention);
+                .connect((lock, step, deadline) -> checked.watch(internals.key(lock), step, deadline), retention);
         this.queues = new ScriptQueues(internals, executor, checked, threads);
         this.parser = new ReplyParser(name);
         this.signals = new RedissonReleaseSignals(internals, calls, executor, threads);

@@ -21,12 +21,12 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.tck.FaultProxy;
 import io.polylock.tck.RequestReader;
-import java.util.logging.Level;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
+import java.util.logging.Level;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -67,10 +67,12 @@ class InSyncReplicasIT {
             LockRequest held = warm(backend);
             promoteReplica();
 
-            assertUnconfirmed(() -> backend.tryAcquire(fresh(NAME)));
+            boolean isGranted = isAnswered(() -> token(backend.tryAcquire(fresh(NAME))));
+
+            assertThat(replica.ask("EXISTS", kind.key(NAME))).containsExactly(isGranted ? "1" : "0");
 
             token(answered(() -> backend.tryAcquire(fresh("next"))));
-            assertThat(replica.ask("EXISTS", kind.key("next"), kind.key(NAME))).containsExactly("1");
+            assertThat(replica.ask("EXISTS", kind.key("next"))).containsExactly("1");
             assertThat(backend.release(held)).isEqualTo(Ownership.HELD);
         }
     }
@@ -81,10 +83,25 @@ class InSyncReplicasIT {
             LockRequest held = warm(backend);
             promoteReplica();
 
-            assertUnconfirmed(() -> backend.release(held));
+            if (!isAnswered(() -> backend.release(held))) {
+                assertThat(answered(() -> backend.release(held))).isEqualTo(Ownership.HELD);
+            }
 
-            assertThat(answered(() -> backend.release(held))).isEqualTo(Ownership.HELD);
             assertThat(replica.ask("EXISTS", kind.key("held"))).containsExactly("0");
+        }
+    }
+
+    @Test
+    void theAddressIsFollowedAlsoIfItMovesOnlyAfterOneOfTwoReplicasHasLeft() {
+        try (RedisServer _ = startReplica();
+                LockBackend backend = kind.open(address.url())) {
+            warm(backend);
+            replica.ask("REPLICAOF", "NO", "ONE");
+            token(backend.tryAcquire(fresh(NAME)));
+
+            address.redirectTo(replica);
+
+            until(LIMIT, () -> replica.ask("EXISTS", kind.key(NAME)).equals(List.of("1")));
         }
     }
 
@@ -191,8 +208,8 @@ class InSyncReplicasIT {
 
     /** Open connections stay with the former master, as after the change of a DNS record. */
     private void promoteReplica() {
-        replica.ask("REPLICAOF", "NO", "ONE");
         address.redirectTo(replica);
+        replica.ask("REPLICAOF", "NO", "ONE");
     }
 
     private static LockRequest warm(LockBackend backend) {
@@ -202,10 +219,14 @@ class InSyncReplicasIT {
         return held;
     }
 
-    /** On a slow machine the backend's own question for its lease may come first. The request is then not applied. */
-    private static void assertUnconfirmed(Runnable request) {
-        LockBackendException failure = failure(request);
-        assertThat(failure).hasMessageContaining("may have been replaced");
-        assertThat(failure.outcome()).isIn(Outcome.UNKNOWN, Outcome.NOT_APPLIED);
+    /** Returns whether the request was answered, which it may be if the pool has opened a new connection for it. */
+    private static boolean isAnswered(Runnable request) {
+        try {
+            request.run();
+            return true;
+        } catch (LockBackendException failure) {
+            assertThat(failure.outcome()).isIn(Outcome.UNKNOWN, Outcome.NOT_APPLIED);
+            return false;
+        }
     }
 }

@@ -37,7 +37,8 @@ record FaultRunner(
         while (!end.await(next.after().toMillis(), TimeUnit.MILLISECONDS)) {
             long from = System.nanoTime();
             if (happen(next)) {
-                pastFaults.add(new PastFault(next, from, System.nanoTime() + aftermath(next).toNanos()));
+                pastFaults.add(new PastFault(
+                        next, from, System.nanoTime() + aftermath(next).toNanos()));
                 lastRestart = RESTARTS.contains(next.kind()) ? from : lastRestart;
             } else if (System.nanoTime() - lastRestart > LIMIT.toNanos()) {
                 throw new IllegalStateException("no server may be killed within " + LIMIT);

@@ -57,7 +57,9 @@ public final class ClusterArbiter implements Arbiter {
                 .map(other -> CompletableFuture.supplyAsync(() -> lists(other, deadline), threads.pool("arbiter")))
                 .toList();
         int needed = (others.size() + 1) / 2;
-        return Collections.frequency(Majority.answers(threads, questions, needed, deadline), true) >= needed;
+        List<Boolean> answers = Majority.answers(threads, questions, needed, Majority.deadlineFor(master, deadline));
+        return Collections.frequency(answers, true) >= needed
+                || (!master.replicas().areCounted() && !answers.contains(false));
     }
 
     private boolean lists(Host other, Deadline deadline) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redissupport.internal.master;
 
+import io.polylock.LockBackendException;
 import io.polylock.engine.internal.support.ExpiringFlag;
 import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.spi.Deadline;
@@ -24,6 +25,7 @@ final class Confirmations {
     private final ExpiringFlag wasJustDenied;
     private volatile Optional<Question> last = Optional.empty();
     private volatile boolean isInDoubt;
+    private volatile String reason = "";
 
     private record Question(long startNanos, CompletableFuture<Boolean> answer) {}
 
@@ -40,6 +42,11 @@ final class Confirmations {
 
     boolean wasJustDenied() {
         return isInDoubt && wasJustDenied.isSet();
+    }
+
+    /** The end of a message: why the last question had no answer, or an empty text. */
+    String reason() {
+        return reason;
     }
 
     void inheritFrom(Confirmations former) {
@@ -70,7 +77,9 @@ final class Confirmations {
         boolean confirms = false;
         try {
             confirms = arbiter.test(threads.deadlineIn(TIME_LIMIT));
+            reason = "";
         } catch (RuntimeException noAnswer) {
+            reason = noAnswer instanceof LockBackendException ? " (" + noAnswer.getMessage() + ")" : "";
             SafeLog.log(Level.DEBUG, "a question for the current master failed", noAnswer);
         } finally {
             if (last.orElseThrow().startNanos == question.startNanos) {

@@ -16,7 +16,14 @@ public final class Majority {
     /** The time that the others get after enough have answered, so that a silent one delays few requests. */
     private static final Duration STRAGGLERS = Duration.ofMillis(50);
 
+    private static final Duration FOR_AN_OBJECTION = Duration.ofMillis(250);
+
     private Majority() {}
+
+    /** The end of the wait for answers about a master. It is early if the master goes on without any. */
+    public static Deadline deadlineFor(Master master, Deadline latest) {
+        return master.replicas().areCounted() ? latest : latest.within(FOR_AN_OBJECTION);
+    }
 
     /** Waits until enough questions have an answer, all have ended, or the time is over. Returns the answers. */
     public static <T> List<T> answers(

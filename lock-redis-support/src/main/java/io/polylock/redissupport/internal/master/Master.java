@@ -28,10 +28,11 @@ public final class Master {
     private final Replicas replicas;
     private final ExpiringFlag hasFreshFacts;
     private final ExpiringFlag wasJustAsked;
+    private final ExpiringFlag isNew;
     private volatile long heardNanos;
     private volatile long endOfPauseNanos;
     private volatile Eviction eviction = Eviction.SPARES_LOCKS;
-    private volatile boolean hasHadReplica;
+    private volatile boolean hasBacklog;
     private volatile boolean isAdopted;
     private volatile boolean hasVoted;
 
@@ -42,6 +43,8 @@ public final class Master {
         this.replicas = new Replicas(clock);
         this.hasFreshFacts = new ExpiringFlag(clock);
         this.wasJustAsked = new ExpiringFlag(clock);
+        this.isNew = new ExpiringFlag(clock);
+        isNew.setFor(RECENT);
         this.heardNanos = clock.nanoTime();
         this.endOfPauseNanos = heardNanos;
         this.isAdopted = id.isEmpty();
@@ -68,7 +71,7 @@ public final class Master {
     void heard(ServerFacts facts, Eviction itsEviction) {
         heardNanos = clock.nanoTime();
         eviction = itsEviction;
-        hasHadReplica = facts.hasHadReplica();
+        hasBacklog = facts.hasBacklog();
         Duration validity = isAnonymous() ? RECENT : FRESH;
         hasFreshFacts.setFor(validity);
         wasJustAsked.setFor(validity.minus(LEAD));
@@ -96,9 +99,9 @@ public final class Master {
         return eviction;
     }
 
-    /** A server that has never had a replica cannot be replaced by one. */
+    /** A backlog alone may come from a backup. So it counts only for the time that a failover which began before the first contact takes. */
     boolean mayBeReplaced() {
-        return hasHadReplica || isAnonymous();
+        return isAnonymous() || (hasBacklog && (isNew.isSet() || replicas.hasHadAny() || !replicas.areCounted()));
     }
 
     void pauseFor(Duration time) {

@@ -104,12 +104,12 @@ public final class MasterAddress implements AutoCloseable {
         return master;
     }
 
-    LockBackendException unconfirmed(Outcome outcome) {
+    LockBackendException unconfirmed(Master master, Outcome outcome) {
         return new LockBackendException(
                 outcome,
                 name()
                         + " may have been replaced: no replica, and neither its sentinels, its cluster nor a new connection confirm that"
-                        + " it is the master; wait for the failover, or repair them",
+                        + " it is the master; wait for the failover, or repair them" + master.confirmations.reason(),
                 new UnconfirmedMaster());
     }
 

@@ -44,7 +44,7 @@ public final class RememberedLeases {
     public interface Watcher {
 
         /** Runs the script as this step on the master of a lock. */
-        void ask(LockName lock, LeaseStep step, Deadline deadline);
+        void ask(LockName lock, LeaseStep.Watch step, Deadline deadline);
     }
 
     /** No record, because the first {@code equals} of one generates classes, which fails while the heap is full. */
@@ -141,7 +141,7 @@ public final class RememberedLeases {
                     Optional<Object> reply = MasterCheck.Answer.of(answers.get(i), address.name())
                             .reply();
                     if (reply.isEmpty() && !facts.isClusterNode()) {
-                        throw address.unconfirmed(Outcome.NOT_APPLIED);
+                        throw address.unconfirmed(master, Outcome.NOT_APPLIED);
                     }
                     LockRequest request = batch.get(i).request();
                     reply.ifPresent(code -> restored(request, code, master));
@@ -191,7 +191,9 @@ public final class RememberedLeases {
     /** The second attempt has a new connection if the first has found a broken one. */
     private void askMasterOf(RememberedLease lease) {
         try {
-            var _ = tryAsk(lease) || tryAsk(lease);
+            if (!tryAsk(lease)) {
+                var _ = tryAsk(lease);
+            }
         } finally {
             asked.remove(lease.master());
         }

@@ -18,12 +18,16 @@ public final class Replicas {
     private final ExpiringFlag refusesWait;
     private final ExpiringFlag lackedLease;
     private volatile boolean permitsWait;
+    private final ExpiringFlag wasLowered;
     private boolean hasMissedWait;
- private volatile int inSync;
+    private volatile boolean areCounted;
+    private volatile boolean hasHadAny;
+    private volatile int inSync;
     private volatile int required;
 
     Replicas(LockClock clock) {
         this.probation = new ExpiringFlag(clock);
+        this.wasLowered = new ExpiringFlag(clock);
         this.refusesWait = new ExpiringFlag(clock);
         this.lackedLease = new ExpiringFlag(clock);
     }
@@ -38,6 +42,8 @@ public final class Replicas {
     /** Records how many replicas keep up. */
     public synchronized void see(int count) {
         inSync = count;
+        areCounted = true;
+        hasHadAny |= count > 0;
         if (!probation.isSet()) {
             required = Math.max(required, count);
         }
@@ -64,6 +70,25 @@ public final class Replicas {
         refusesWait.setFor(Master.RECENT);
     }
 
+    /** The next WAIT does not share a packet, because the server has become a replica and would fail the whole batch. */
+    void doubtWait() {
+        permitsWait = false;
+    }
+
+    /** Returns false if the server hides its replicas, or the application waits for none. Only an objection of the arbiter then counts. */
+    public boolean areCounted() {
+        return areCounted;
+    }
+
+    boolean hasHadAny() {
+        return hasHadAny;
+    }
+
+    /** Returns whether a replica has just left. It may have been promoted before the address of the master moves. */
+    boolean hasJustLostOne() {
+        return wasLowered.isSet();
+    }
+
     int required() {
         return required;
     }
@@ -80,9 +105,10 @@ public final class Replicas {
     synchronized void lowerTo(int acknowledged) {
         if (acknowledged < inSync) {
             probation.setFor(PROBATION);
- hasMissedWait = true;
+            hasMissedWait = true;
         }
         required = Math.min(required, acknowledged);
+        wasLowered.setFor(Master.RECENT);
         lackedLease.setFor(Master.RECENT);
     }
 

@@ -77,7 +77,7 @@ public final class RoundTrip {
         }
         Master master = expected.get();
         if (master.confirmations.wasJustDenied()) {
-            return Optional.of(address.unconfirmed(Outcome.NOT_APPLIED));
+            return Optional.of(address.unconfirmed(master, Outcome.NOT_APPLIED));
         }
         return master.hasFreshFacts() ? grantsNothing(master, step) : Optional.empty();
     }
@@ -119,6 +119,11 @@ public final class RoundTrip {
         Master master = expected.get();
         boolean mayRun = master.isAnonymous() || !master.confirmations.isInDoubt();
         return mayRun && master.replicas().permitsWait() ? waitFor(master, deadline) : Optional.empty();
+    }
+
+    /** Records that the server has refused the WAIT in the packet, because it has become a replica. */
+    public void waitFailed() {
+        expected.orElseThrow().replicas().doubtWait();
     }
 
     /** The WAIT for the replicas of a master. It leaves half of the time to the arbiter. */
@@ -170,7 +175,7 @@ public final class RoundTrip {
         Master master = undone.master;
         if (master.confirmations.isInDoubt()
                 && !master.confirmations.confirmedSince(startNanos - Confirmations.DENIAL.toNanos(), deadline)) {
-            throw address.unconfirmed(Outcome.NOT_APPLIED);
+            throw address.unconfirmed(master, Outcome.NOT_APPLIED);
         }
         if (!master.isAdopted() || isLeft(master, step)) {
             restore(undone, step, restorer, deadline);
@@ -214,9 +219,9 @@ public final class RoundTrip {
         if (acknowledged >= required) {
             boolean leavesOneOut = replicas.leavesOneOut();
             Duration validity = leavesOneOut ? BESIDE_A_REPLICA : Master.FRESH;
-            if ((leavesOneOut || (required == 0 && master.mayBeReplaced()))
+            if ((leavesOneOut || replicas.hasJustLostOne() || (required == 0 && master.mayBeReplaced()))
                     && !master.confirmations.confirmedSince(startNanos - validity.toNanos(), deadline)) {
-                throw address.unconfirmed(Outcome.UNKNOWN);
+                throw address.unconfirmed(master, Outcome.UNKNOWN);
             }
         } else {
             if (wait.isPresent() && acknowledged < replicas.available()) {
@@ -227,7 +232,7 @@ public final class RoundTrip {
             Duration oldest = wait.isPresent() ? wait.get().asked.within.plus(LEAST_PATIENCE) : LEAST_PATIENCE;
             long now = address.masters.threads.clock().nanoTime();
             if (!master.confirmations.confirmedSince(now - Math.min(now - startNanos, oldest.toNanos()), deadline)) {
-                throw address.unconfirmed(Outcome.UNKNOWN);
+                throw address.unconfirmed(master, Outcome.UNKNOWN);
             }
             replicas.lowerTo(acknowledged);
         }

@@ -2,14 +2,13 @@
 package io.polylock.redissupport.internal.master;
 
 import io.polylock.spi.BackendUrl.Host;
-import java.util.function.Function;
 import java.util.HashMap;
-import java.util.OptionalInt;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * What one sentinel says about the master.
@@ -27,8 +26,13 @@ public record SentinelView(Map<String, String> fields, boolean reachesQuorum) {
      */
     public static boolean confirm(Master master, List<SentinelView> views, int asked, Function<Host, String> info) {
         Map<Host, Boolean> leadsToMaster = new HashMap<>();
-        Predicate<Host> isOfMaster = address -> leadsToMaster.computeIfAbsent(address, _ -> hasId(master, () -> info.apply(address)));
-        List<SentinelView> backers = views.stream().filter(view -> view.reaches(master, isOfMaster)).toList();
+        Predicate<Host> isOfMaster =
+                address -> leadsToMaster.computeIfAbsent(address, _ -> hasId(master, () -> info.apply(address)));
+        List<SentinelView> backers =
+                views.stream().filter(view -> view.reaches(master, isOfMaster)).toList();
+        if (backers.isEmpty()) {
+            return views.isEmpty() && !master.replicas().areCounted();
+        }
         long epoch = backers.stream()
                 .mapToLong(view -> view.number("config-epoch"))
                 .max()
@@ -37,9 +41,10 @@ public record SentinelView(Map<String, String> fields, boolean reachesQuorum) {
                 .mapToLong(view -> view.number("num-other-sentinels") + 1)
                 .max()
                 .orElse(asked);
-        return backers.size() > Math.min(asked, all) / 2
-                && views.stream().noneMatch(view -> view.objectsIn(epoch))
+        boolean hasMajority = backers.size() > Math.min(asked, all) / 2
                 && (backers.size() > all / 2 || backers.stream().anyMatch(SentinelView::reachesQuorum));
+        return (hasMajority || !master.replicas().areCounted())
+                && views.stream().noneMatch(view -> view.objectsIn(epoch));
     }
 
     private static boolean hasId(Master master, Supplier<String> info) {
@@ -59,15 +64,14 @@ public record SentinelView(Map<String, String> fields, boolean reachesQuorum) {
                 && !has("disconnected")
                 && (master.isAnonymous()
                         || process.equals(master.process())
-                        || isOfMaster.test(new Host(fields.getOrDefault("ip", ""), OptionalInt.of((int) number("port")))));
+                        || isOfMaster.test(
+                                new Host(fields.getOrDefault("ip", ""), OptionalInt.of((int) number("port")))));
     }
-
 
     /** The leader of a failover has the new epoch, but describes the former master until all replicas have copied the new one. */
     private boolean hasPromoted() {
         return fields.getOrDefault("failover-state", "").matches("reconf_slaves|update_config");
     }
-
 
     /** A sentinel with an older configuration was cut off, and has no say. */
     private boolean objectsIn(long epoch) {

@@ -16,6 +16,9 @@ public record ServerFacts(String text) {
 
     private static final Pattern DATABASE = Pattern.compile("keys=([0-9]{1,15}),expires=([0-9]{1,15})");
 
+    /** Those of a node of a quorum. */
+    private static final int OWN_LASTING_KEYS = 2;
+
     /** The replication id, which changes with each restart and each promotion. Empty if the server does not show it. */
     public String id() {
         return field("master_replid");
@@ -41,7 +44,7 @@ public record ServerFacts(String text) {
     }
 
     /** A master keeps its backlog for an hour after its last replica has left, and a promoted replica begins with one. */
-    boolean hasHadReplica() {
+    boolean hasBacklog() {
         return number("repl_backlog_active") == 1;
     }
 
@@ -51,18 +54,27 @@ public record ServerFacts(String text) {
 
     /** The online replicas that have acknowledged nothing. Such a replica has just connected, or is still loading the data. */
     int newReplicas() {
-        return (int) ONLINE.matcher(text).results().filter(replica -> replica.group(1).equals("0")).count();
+        return (int) ONLINE.matcher(text)
+                .results()
+                .filter(replica -> replica.group(1).equals("0"))
+                .count();
     }
 
-
-
-    /** Returns whether fewer than 5 % of the keys have a TTL. */
+    /**
+     * Returns whether fewer than 5 % of the keys have a TTL, or fewer than 1,000 beside some that last. The keys of locks have one too, and
+     * are too small to make room.
+     */
     boolean hasFewExpiringKeys() {
-        long surplus = DATABASE.matcher(text)
+        long expiring = keys(2);
+        long lasting = keys(1) - expiring;
+        return 19 * expiring < lasting || (expiring < 1_000 && lasting > OWN_LASTING_KEYS);
+    }
+
+    private long keys(int group) {
+        return DATABASE.matcher(text)
                 .results()
-                .mapToLong(database -> 20 * Long.parseLong(database.group(2)) - Long.parseLong(database.group(1)))
+                .mapToLong(database -> Long.parseLong(database.group(group)))
                 .sum();
-        return surplus < 0;
     }
 
     long number(String name) {

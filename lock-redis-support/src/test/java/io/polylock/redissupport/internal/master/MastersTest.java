@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redissupport.internal.master;
 
-import io.polylock.spi.BackendUrl.Host;
-import java.util.function.Function;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.memory.VirtualClock;
+import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,12 +108,14 @@ class MastersTest {
                                 "2"),
                         Boolean.parseBoolean(words[3])))
                 .toList();
-        assertThat(SentinelView.confirm(see("a", "", LONG), views, asked, _ -> "")).isEqualTo(Boolean.parseBoolean(confirmed));
+        assertThat(SentinelView.confirm(see("a", "", LONG), views, asked, _ -> ""))
+                .isEqualTo(Boolean.parseBoolean(confirmed));
     }
 
     @ParameterizedTest
     @CsvSource({"online, 0, 0, 1, 0", "online, 7, 2, 1, 1", "online, 7, 3, 0, 0", "wait_bgsave, 0, 0, 0, 0"})
-    void aReplicaIsAwaitedIfItIsOnlineAndANewOneOnlyUntilItHasMissedAWait(String state, int offset, int lag, int atFirst, int later) {
+    void aReplicaIsAwaitedIfItIsOnlineAndANewOneOnlyUntilItHasMissedAWait(
+            String state, int offset, int lag, int atFirst, int later) {
         ServerFacts facts = new ServerFacts("slave0:state=" + state + ",offset=" + offset + ",lag=" + lag + "\r\n");
         Replicas replicas = new Replicas(clock);
         replicas.see(facts);
@@ -125,16 +126,53 @@ class MastersTest {
         assertThat(replicas.toAwait()).isEqualTo(later);
     }
 
-
     @Test
     void aSentinelThatDoesNotKnowTheProcessYetBacksTheServerAtTheAddressThatItNames() {
         Master former = see("a", "", LONG);
         Master promoted = see("b", "a", LONG);
         List<SentinelView> views = List.of(new SentinelView(Map.of("runid", "", "ip", "second", "port", "1"), true));
-        Function<Host, String> info = server -> server.name().equals("second") ? "# Replication\r\nmaster_replid:b\r\n" : "";
+        Function<Host, String> info =
+                server -> server.name().equals("second") ? "# Replication\r\nmaster_replid:b\r\n" : "";
 
         assertThat(SentinelView.confirm(promoted, views, 1, info)).isTrue();
         assertThat(SentinelView.confirm(former, views, 1, info)).isFalse();
+    }
+
+    @Test
+    void aBacklogWithoutAReplicaNeedsConfirmationsOnlyForAMinute() {
+        Master master = address.see(new ServerFacts("# Replication\r\nmaster_replid:a\r\nrepl_backlog_active:1\r\n"));
+        assertThat(master.mayBeReplaced()).isTrue();
+        clock.advance(Duration.ofMinutes(1));
+        assertThat(master.mayBeReplaced()).isFalse();
+        master.replicas().see(1);
+        assertThat(master.mayBeReplaced()).isTrue();
+    }
+
+    @Test
+    void onlyAnObjectionStopsAMasterWhoseReplicasAreNotCounted() {
+        Master hidden = address.see(new ServerFacts(""));
+        SentinelView alone = new SentinelView(Map.of("num-other-sentinels", "2"), false);
+        SentinelView replacing = new SentinelView(Map.of("flags", "master,failover_in_progress"), true);
+
+        assertThat(SentinelView.confirm(hidden, List.of(), 3, _ -> "")).isTrue();
+        assertThat(SentinelView.confirm(hidden, List.of(alone), 3, _ -> "")).isTrue();
+        assertThat(SentinelView.confirm(hidden, List.of(alone, replacing), 3, _ -> ""))
+                .isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "16, 5, EVICTS_LOCKS",
+        "2221, 161, EVICTS_LOCKS",
+        "100000, 4000, EVICTS_LOCKS",
+        "502, 500, SPARES_LOCKS",
+        "9000, 1000, SPARES_LOCKS"
+    })
+    void theKeysOfLocksDoNotPassForACacheWithTtls(int keys, int expiring, Eviction expected) {
+        String full =
+                "# Memory\r\nused_memory:99\r\nmaxmemory:100\r\nmaxmemory_policy:volatile-lru\r\nevicted_keys:1\r\n";
+        assertThat(Eviction.of(new ServerFacts(full + "db0:keys=" + keys + ",expires=" + expiring)))
+                .isEqualTo(expected);
     }
 
     @Test
@@ -142,12 +180,27 @@ class MastersTest {
         Master former = see("a", "", LONG);
         Master promoted = see("b", "a", LONG);
         SentinelView leader = new SentinelView(
-                Map.of("runid", "a", "config-epoch", "2", "flags", "master,failover_in_progress", "failover-state", "reconf_slaves", "num-other-sentinels", "2"), true);
-        SentinelView informed = new SentinelView(Map.of("runid", "b", "config-epoch", "2", "num-other-sentinels", "2"), true);
-        SentinelView uninformed = new SentinelView(Map.of("runid", "a", "config-epoch", "1", "num-other-sentinels", "2"), true);
+                Map.of(
+                        "runid",
+                        "a",
+                        "config-epoch",
+                        "2",
+                        "flags",
+                        "master,failover_in_progress",
+                        "failover-state",
+                        "reconf_slaves",
+                        "num-other-sentinels",
+                        "2"),
+                true);
+        SentinelView informed =
+                new SentinelView(Map.of("runid", "b", "config-epoch", "2", "num-other-sentinels", "2"), true);
+        SentinelView uninformed =
+                new SentinelView(Map.of("runid", "a", "config-epoch", "1", "num-other-sentinels", "2"), true);
 
-        assertThat(SentinelView.confirm(promoted, List.of(leader, informed), 3, _ -> "")).isTrue();
-        assertThat(SentinelView.confirm(former, List.of(leader, uninformed, uninformed), 3, _ -> "")).isFalse();
+        assertThat(SentinelView.confirm(promoted, List.of(leader, informed), 3, _ -> ""))
+                .isTrue();
+        assertThat(SentinelView.confirm(former, List.of(leader, uninformed, uninformed), 3, _ -> ""))
+                .isFalse();
     }
 
     private Master see(String id, String formerId, Duration uptime) {

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.client;
 
-import io.polylock.spi.BackendUrl.Host;
-
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.engine.internal.support.Futures;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.master.SentinelView;
 import io.polylock.redissupport.internal.master.ServerFacts;
+import io.polylock.spi.BackendUrl.Host;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -77,10 +76,17 @@ public final class TopologyQueries {
 
     /** The answer to {@code INFO replication} on a new connection to a server that a sentinel has named. */
     public CompletableFuture<Object> askServerOfSentinels(Host server) {
-        String scheme = new RedisURI(client.getConfig().useSentinelServers().getSentinelAddresses().getFirst()).getScheme();
-        RedisURI address = manager().getServiceManager().toURI(scheme, server.name(), Integer.toString(server.port().orElseThrow()));
+        String scheme = new RedisURI(client.getConfig()
+                        .useSentinelServers()
+                        .getSentinelAddresses()
+                        .getFirst())
+                .getScheme();
+        RedisURI address = manager()
+                .getServiceManager()
+                .toURI(scheme, server.name(), Integer.toString(server.port().orElseThrow()));
         return onNewConnection(
-                () -> manager().createClient(NodeType.MASTER, address, null), connection -> connection.async(StringCodec.INSTANCE, INFO));
+                () -> manager().createClient(NodeType.MASTER, address, null),
+                connection -> connection.async(StringCodec.INSTANCE, INFO));
     }
 
     private static CompletionStage<SentinelAnswer> view(RedisConnection sentinel, String service) {

@@ -77,6 +77,18 @@ public final class CheckedRequests {
         this.addresses = addresses;
     }
 
+    /** Asks who the master of a key is. If the host of that master was replaced, each of its connections would be silent in turn. */
+    public void watch(String key, LeaseStep.Watch step, Deadline deadline) {
+        try {
+            var _ = run(ScriptCalls.nothing(key).as(step), deadline);
+        } catch (LockBackendException e) {
+            if (RedissonErrors.isMissingAnswer(e)) {
+                addresses.reconnectIfReplaced(step.former(), key);
+            }
+            throw e;
+        }
+    }
+
     public Object run(ScriptCall call, Deadline deadline) {
         executor.connect(deadline);
         return send(new ScriptRequest(call, deadline)).finish();
@@ -147,8 +159,23 @@ public final class CheckedRequests {
     }
 
     private ScriptProgress.Waiting expectAnswer(Checked script, Sent sent) {
-        return ScriptAttempt.first(executor, internals, sent, () -> asText(script, sent))
+        ScriptProgress.Waiting waiting = ScriptAttempt.first(executor, internals, sent, () -> asText(script, sent))
                 .expectReply((answered, answer) -> handle(script, answered, answer));
+        return script.replicas.isEmpty()
+                ? waiting
+                : new ScriptProgress.Waiting(waiting.answer(), () -> noticeReplica(script, waiting));
+    }
+
+    /** A replica refuses WAIT, and Redisson then follows no redirection of the batch. So the next scripts go without one. */
+    private static ScriptProgress noticeReplica(Checked script, ScriptProgress.Waiting waiting) {
+        try {
+            return waiting.next().get();
+        } catch (LockBackendException e) {
+            if (String.valueOf(e.getMessage()).contains("WAIT cannot be used")) {
+                script.trip().waitFailed();
+            }
+            throw e;
+        }
     }
 
     /** No WAIT can follow the text of a script. If one is due, the server only gets the script into its cache, and leaves it undone. */

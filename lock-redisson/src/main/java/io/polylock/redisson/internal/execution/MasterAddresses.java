@@ -95,4 +95,8 @@ public final class MasterAddresses {
         }
         return master.replicas().permitsWait();
     }
+
+    void reconnectIfReplaced(Master master, String key) {
+        var _ = arbiters.leadsTo(master, key, Deadline.in(Duration.ofSeconds(1)));
+    }
 }

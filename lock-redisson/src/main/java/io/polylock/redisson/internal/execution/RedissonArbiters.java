@@ -64,10 +64,15 @@ final class RedissonArbiters {
             // A new connection shows nothing, so a replica is missing only when Redisson has lost it too.
             return internals.knownReplicas(ANY_KEY) == 0;
         }
-        boolean confirms = Arbiter.ofAddress(end -> ReplyValues.text(executor.await(queries.askMaster(ANY_KEY), end)))
+        return leadsTo(master, ANY_KEY, deadline);
+    }
+
+    /** Returns whether a new connection for a key leads to a master, and closes the idle connections if not. */
+    boolean leadsTo(Master master, String key, Deadline deadline) {
+        boolean confirms = Arbiter.ofAddress(end -> ReplyValues.text(executor.await(queries.askMaster(key), end)))
                 .confirms(master, deadline);
         if (!confirms) {
-            executor.reconnect(ANY_KEY, deadline);
+            executor.reconnect(key, deadline);
         }
         return confirms;
     }
@@ -79,7 +84,11 @@ final class RedissonArbiters {
                 .forEach(answer -> views.put(answer.sentinel(), answer.view()));
         return views.isEmpty()
                 ? isForbidden(questions)
-                : SentinelView.confirm(master, List.copyOf(views.values()), questions.size(), server -> ReplyValues.text(executor.await(queries.askServerOfSentinels(server), deadline)));
+                : SentinelView.confirm(
+                        master,
+                        List.copyOf(views.values()),
+                        questions.size(),
+                        server -> ReplyValues.text(executor.await(queries.askServerOfSentinels(server), deadline)));
     }
 
     /** Redisson does not need the command, so a user of the sentinels may lack the permission for it. */
