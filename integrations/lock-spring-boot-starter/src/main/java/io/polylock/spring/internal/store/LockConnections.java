@@ -84,8 +84,8 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
         if (properties.sharePool() || !canCopy(application)) {
             return Optional.empty();
         }
-        LockPool copy = copy(application);
-        copy.setReadOnly(LockPool.behind(application).isReadOnly());
+        DataSource copy = copy(application);
+        LockPool.behind(copy).setReadOnly(LockPool.behind(application).isReadOnly());
         return Optional.of(copy);
     }
 
@@ -94,7 +94,8 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
         return LockPool.behind(application);
     }
 
-    private LockPool copy(DataSource application) {
+    /** No signature may name {@link LockPool}, because Spring inspects this bean in applications without HikariCP too. */
+    private DataSource copy(DataSource application) {
         LockPool pool = new LockPool(application, properties.poolSize());
         pools.add(pool);
         closings.add(pool::close);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.transaction;
 
+import io.polylock.spring.ClassPath;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
@@ -18,15 +19,7 @@ class WithoutHibernateTest {
     /** Another provider of JPA need not bring the API of JTA. */
     @Test
     void theChecksOfEntityManagersNeedOnlyJpa() throws Exception {
-        List<URL> urls = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-            if (!entry.contains("hibernate-core") && !entry.contains("jakarta.transaction-api")) {
-                urls.add(Path.of(entry).toUri().toURL());
-            }
-        }
-
-        try (URLClassLoader loader =
-                new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+        try (URLClassLoader loader = ClassPath.without("hibernate-core", "jakarta.transaction-api")) {
             Method flushOnce =
                     loader.loadClass(EntityManagers.class.getName()).getDeclaredMethod("flushOnce", Runnable.class);
             flushOnce.setAccessible(true);
