@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import io.polylock.LockBackendException;
 import static io.polylock.spring.RunningShop.PATIENCE;
 import static io.polylock.spring.RunningShop.assertRefused;
 import static io.polylock.spring.RunningShop.onOtherThread;
@@ -58,6 +60,20 @@ record FenceRefusals(RunningShop shop) {
                 .withMessageContainingAll("Methods.required", "snapshot", "READ_COMMITTED", "fenced = false");
 
         assertThat(shop.count()).isEqualTo(before + 1);
+    }
+
+    /** The method may still select a database that has the table, so it runs without a claim. */
+    void aReadWithoutTheTableIsNeverWritten() {
+        shop.outside.execute("DROP TABLE polylock_fence");
+
+        assertThatExceptionOfType(LockBackendException.class)
+                .isThrownBy(() -> shop.methods.plain(() -> {
+                    long count = shop.read();
+                    shop.requiresNew(() -> shop.write(count + 1));
+                }))
+                .withMessageContaining("no table polylock_fence");
+
+        assertThat(shop.count()).isZero();
     }
 
     void theWarningOfLockedCallsNamesItsCallerAndItsFirstLock() {

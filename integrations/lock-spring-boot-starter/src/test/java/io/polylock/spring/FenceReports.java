@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import org.springframework.jdbc.UncategorizedSQLException;
 import static io.polylock.spring.RunningShop.PATIENCE;
 import static io.polylock.spring.RunningShop.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -78,6 +79,29 @@ record FenceReports(RunningShop shop) {
 
     void aRefusedCommit() {
         assertReported("failed", "lock 'a'", () -> new RivalHolder(shop).assertOvertakes(shop.methods::required));
+    }
+
+    void aFailedConfirmation() {
+        assertReported(
+                "failed",
+                "its confirmation in polylock_fence failed",
+                () -> assertThatExceptionOfType(UncategorizedSQLException.class)
+                        .isThrownBy(() -> shop.methods.required(() -> {
+                            shop.increment();
+                            shop.outside.execute("DROP TABLE polylock_fence");
+                        })));
+
+        assertThat(shop.count()).isZero();
+    }
+
+    /** Only a router without a target may fail without stopping the method. */
+    void aDataSourceThatThrowsAnUncheckedException() {
+        assertReported(
+                "failed",
+                "no connection",
+                () -> assertThatExceptionOfType(LockBackendException.class)
+                        .isThrownBy(() -> shop.methods.plain(RunningShop::noWork))
+                        .withMessageContaining("select it before the lock"));
     }
 
     /** The method would read without a claim if it ran, and could write that after the next transaction has claimed. */

@@ -84,6 +84,12 @@ class FencedShop {
         }
 
         @Locked("a")
+        @Transactional(transactionManager = "second", propagation = Propagation.REQUIRES_NEW)
+        public void requiresNewOnSecond(Runnable work) {
+            work.run();
+        }
+
+        @Locked("a")
         public void plain(Runnable work) {
             work.run();
         }
@@ -192,11 +198,22 @@ class FencedShop {
         return new JdbcTransactionManager(
                 switch (settings.getProperty("source", "pool")) {
                     case "wrapper" -> new DelegatingDataSource(pool);
+                    case "failing" -> failing(pool);
                     case "other-pool" -> otherPool(pool);
                     case "router" -> Tenant.router(north);
                     case "lazy-router" -> new LazyConnectionDataSourceProxy(Tenant.router(north));
                     default -> pool;
                 });
+    }
+
+    /** As a circuit breaker that is open. */
+    private static DataSource failing(DataSource pool) {
+        return new DelegatingDataSource(pool) {
+            @Override
+            public Connection getConnection() {
+                throw new IllegalStateException("the circuit is open");
+            }
+        };
     }
 
     /** Shows nothing of HikariCP, and lends read-only connections to one thread. */

@@ -46,7 +46,10 @@ class FencedTransactionsIT {
             new Setup(FencedTransactionsIT::ofLazyRouter, "source=lazy-router"),
             new Setup(FencedTransactionsIT::ofOtherPool, "source=other-pool"),
             new Setup(FencedTransactionsIT::ofTenants, "tenants=provider"),
-            new Setup(FencedTransactionsIT::ofSharedPool, "source=other-pool", "polylock.share-pool=true"),
+            new Setup(
+                    shop -> with(ofSharedPool(shop), new FencedUpdates(shop)::aReadBesideASuspendedTransaction),
+                    "source=other-pool",
+                    "polylock.share-pool=true"),
             new Setup(FencedTransactionsIT::ofSharedPool, "tenants=provider", "polylock.share-pool=true"),
             new Setup(
                     shop -> List.of(new FenceScope(shop)::anotherTableAndAReadOnlyDatabase),
@@ -56,6 +59,9 @@ class FencedTransactionsIT {
             new Setup(shop -> List.of(new FenceReports(shop)::aMissingTable)),
             new Setup(shop -> List.of(new FenceReports(shop)::aLargerToken)),
             new Setup(shop -> List.of(new FenceReports(shop)::aRefusedCommit)),
+            new Setup(shop -> List.of(new FenceReports(shop)::aFailedConfirmation)),
+            new Setup(shop -> List.of(new FenceReports(shop)::aDataSourceThatThrowsAnUncheckedException), "source=failing"),
+            new Setup(shop -> List.of(new FenceRefusals(shop)::aReadWithoutTheTableIsNeverWritten), "source=router"),
             new Setup(shop -> List.of(new FenceReports(shop)::aPoolWithoutConnections), "source=wrapper"));
 
     @Test
@@ -89,6 +95,7 @@ class FencedTransactionsIT {
         return List.of(
                 updates::aMethodThatIsOneTransaction,
                 updates::aLockThatSuspendsATransaction,
+                new FencedPools(shop)::aNewTransactionNeedsOnlyOneFreeConnection,
                 updates::anInnerTransaction,
                 updates::aReadInOneTransactionAndAWriteInAnother,
                 new FencedLosses(shop)::aHolderThatHangsAfterItsReadDelaysNobody,
@@ -109,6 +116,7 @@ class FencedTransactionsIT {
                         .toList(),
                 new FencedUpdates(shop)::aReadOutsideATransaction,
                 new FencedUpdates(shop)::aReadOnTheConnectionOfAScope,
+                new FencedUpdates(shop)::aReadBesideASuspendedTransaction,
                 new FencedPools(shop)::callersThatHoldAllConnectionsAreServed,
                 () -> assertThat(shop.log.messages()).isEmpty());
     }
@@ -167,6 +175,7 @@ class FencedTransactionsIT {
                 new FencedUpdates(shop)::aReadOutsideATransaction,
                 new FencedUpdates(shop)::aReadOnTheConnectionOfAScope,
                 new FencedPools(shop)::aLockInsideATransactionIsRefusedBeforeItsWait,
+                new FencedPools(shop)::aNewTransactionOfAnotherManagerIsRefused,
                 new FenceScope(shop)::aReadOnlyConnectionClaimsNothing);
     }
 

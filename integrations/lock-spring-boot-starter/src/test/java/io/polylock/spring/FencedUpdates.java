@@ -54,8 +54,11 @@ record FencedUpdates(RunningShop shop) {
 
     void aReadOutsideATransaction() {
         losesNoUpdate(shop.methods::plain, Runnable::run);
-        losesNoUpdate(work -> shop.transaction("first", () -> shop.methods.notSupported(work)), Runnable::run);
         losesNoUpdate(work -> shop.readCommitted("second", () -> shop.methods.plain(work)), Runnable::run);
+    }
+
+    void aReadBesideASuspendedTransaction() {
+        losesNoUpdate(work -> shop.transaction("first", () -> shop.methods.notSupported(work)), Runnable::run);
     }
 
     void aReadOnTheConnectionOfAScope() {

@@ -53,6 +53,19 @@ final class ClaimConnections {
         return LazyConnections.isPlainPool(dataSource) && tenants.get().isEmpty();
     }
 
+    /** Returns false if a router or Hibernate finds no tenant for this thread. It borrows no connection. */
+    boolean haveTarget() {
+        try {
+            tenants.get().ifPresent(Tenants::requireCurrent);
+            var _ = dataSource.isWrapperFor(Connection.class); // A router passes the question to its target.
+            return true;
+        } catch (SQLException ofTarget) {
+            return true;
+        } catch (RuntimeException noTarget) {
+            return false;
+        }
+    }
+
     /** Borrows as a new transaction does, unless open-in-view has a connection already. */
     void outsideTransaction(Work work) throws SQLException {
         Optional<Connection> ofView = SpringTransactions.HAS_JPA

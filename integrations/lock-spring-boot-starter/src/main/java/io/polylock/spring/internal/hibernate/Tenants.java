@@ -31,6 +31,11 @@ public record Tenants(SessionFactoryImplementor factory) {
         }
     }
 
+    /** Throws what the application or Hibernate throws if this thread has no tenant. */
+    public void requireCurrent() {
+        factory.openSession().close();
+    }
+
     /** Lends the connection that a new session gets for the tenant of this thread. */
     public void withConnection(Work work) throws SQLException {
         try (Session session = factory.openSession()) {
