@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import io.polylock.spring.internal.support.InvalidSetupException;
 import java.util.Map;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -12,12 +11,10 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
 /**
- * Warns if Spring Boot prefers a library that a module of Polylock brings to the one that the application may expect. It does
+ * Stops the start if Spring Boot prefers a library that a module of Polylock brings to the one that the application may expect. It does
  * not change that choice, because the application may have had the library before.
  */
 final class ChangedDefaults implements SmartInitializingSingleton {
-
-    private static final Log LOG = LogFactory.getLog(ChangedDefaults.class);
 
     // Spring Boot has a bean with the name of each configuration that it has selected.
     private static final String HIKARI_OF_BOOT =
@@ -46,8 +43,8 @@ final class ChangedDefaults implements SmartInitializingSingleton {
                 && !environment.containsProperty("spring.datasource.type")) {
             POOLS.forEach((prefix, type) -> {
                 if (hasSettings(prefix)) {
-                    LOG.warn("Spring Boot uses HikariCP, which lock-jdbc brings, and ignores " + prefix
-                            + ".*: set spring.datasource.type=" + type + ", or remove these settings");
+                    throw new InvalidSetupException("Spring Boot uses HikariCP, which lock-jdbc brings, and ignores " + prefix
+                            + ".*", "set spring.datasource.type=" + type + ", or remove these settings");
                 }
             });
         }
@@ -55,8 +52,7 @@ final class ChangedDefaults implements SmartInitializingSingleton {
                 && beans.containsBeanDefinition(JCACHE_OF_BOOT)
                 && !environment.containsProperty("spring.cache.type")
                 && !hasSettings("spring.cache.jcache")) {
-            LOG.warn("Spring Boot keeps the caches in JCache, because lock-redisson brings a provider of it: set"
-                    + " spring.cache.type, for example to redis or caffeine, or to jcache if that is intended");
+            throw new InvalidSetupException("Spring Boot keeps the caches in JCache, because lock-redisson brings a provider of it", "set spring.cache.type, for example to redis or caffeine, or to jcache if that is intended");
         }
     }
 

@@ -267,12 +267,13 @@ public class LockedStartTest {
 
     static class ExpressionAsName {
         @Locked("orders/#id")
-        public void pay(long id) {}
+        public void refused(long id) {}
     }
 
     static List<Arguments> refused() {
         return List.of(
                 Arguments.of(MissingName.class, "no.such.property"),
+                Arguments.of(ExpressionAsName.class, "move the expression to the attribute key"),
                 Arguments.of(UnknownVariable.class, "#id in the key is no parameter"),
                 Arguments.of(TooManyPermits.class, "permits must be a number from 1 to 100 but is 101"),
                 Arguments.of(ZeroMaxHold.class, "maxHold must be positive"),
@@ -340,14 +341,6 @@ public class LockedStartTest {
     void refusesAPublisherWithoutReactor() {
         assertRefused(
                 runner.withBean(Publishing.class).withClassLoader(new FilteredClassLoader("reactor")), "reactor-core");
-    }
-
-    @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void warnsOfAnExpressionInTheName(CapturedOutput log) {
-        runner.withBean(ExpressionAsName.class)
-                .run(context -> assertThat(context).hasNotFailed());
-        assertThat(log.getAll()).containsOnlyOnce("uses \"orders/#id\" literally");
     }
 
     public static class Job {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import io.polylock.spring.internal.support.InvalidSetupException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -116,8 +117,7 @@ class UnchangedApplicationTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void warnsIfHikariReplacesAConfiguredPool(CapturedOutput log) {
+    void refusesToStartIfHikariReplacesAConfiguredPool() {
         ApplicationContextRunner runner = new ApplicationContextRunner()
                 .withConfiguration(STARTER)
                 .withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class))
@@ -126,21 +126,18 @@ class UnchangedApplicationTest {
 
         List.of(
                         runner,
-                        configured,
                         configured.withPropertyValues("spring.datasource.type=com.zaxxer.hikari.HikariDataSource"),
                         configured.withBean(DataSource.class, HikariDataSource::new))
                 .forEach(application ->
                         application.run(context -> assertThat(context).hasSingleBean(HikariDataSource.class)));
 
-        assertThat(log)
-                .containsOnlyOnce("Spring Boot uses HikariCP")
-                .contains("set spring.datasource.type=org.apache.tomcat.jdbc.pool.DataSource");
+        configured.run(context -> assertThat(context).getFailure().isInstanceOf(InvalidSetupException.class)
+                .hasMessageContaining("set spring.datasource.type=org.apache.tomcat.jdbc.pool.DataSource"));
     }
 
     /** The tests lack the cache module of Spring Boot, so a bean has the name of its configuration. */
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void warnsIfRedissonBecomesTheCacheProvider(CapturedOutput log) {
+    void refusesToStartIfRedissonBecomesTheCacheProvider() {
         ApplicationContextRunner runner =
                 new ApplicationContextRunner().withConfiguration(STARTER).withPropertyValues(STORE);
         ApplicationContextRunner onJCache =
@@ -148,13 +145,12 @@ class UnchangedApplicationTest {
 
         List.of(
                         runner,
-                        onJCache,
                         onJCache.withPropertyValues("spring.cache.type=jcache"),
                         onJCache.withPropertyValues("spring.cache.jcache.config=classpath:caches.yaml"),
                         onJCache.withClassLoader(new FilteredClassLoader("io.polylock.redisson")))
                 .forEach(application ->
                         application.run(context -> assertThat(context).hasNotFailed()));
 
-        assertThat(log).containsOnlyOnce("set spring.cache.type");
+        onJCache.run(context -> assertThat(context).getFailure().isInstanceOf(InvalidSetupException.class).hasMessageContaining("set spring.cache.type"));
     }
 }

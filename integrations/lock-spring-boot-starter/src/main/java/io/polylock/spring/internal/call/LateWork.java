@@ -52,7 +52,7 @@ public final class LateWork {
 
     private LateWork() {}
 
-    /** Warns if the value has such a part, or throws {@link IllegalStateException} if the application prefers a refusal. */
+    /** Refuses a value with asynchronous work if the locks guard data, and warns of any other such part. */
     public static void report(LockedCall call, @Nullable Object value) {
         List<Object> parts = in(value);
         if (parts.isEmpty()) {

@@ -8,7 +8,6 @@ import io.polylock.spring.IfLocked;
 import io.polylock.spring.Locked;
 import io.polylock.spring.ReleaseAfter;
 import io.polylock.spring.internal.support.InvalidSetupException;
-import io.polylock.spring.internal.support.OneTimeWarnings;
 import io.polylock.spring.internal.support.PolylockProperties;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -41,7 +40,6 @@ public final class LockedMethodReader {
     private static final Pattern ONE_TO_HUNDRED = Pattern.compile("[1-9][0-9]?|100");
     private static final Pattern EXPRESSION = Pattern.compile("#[{\\p{L}_]");
 
-    private final OneTimeWarnings warnings = new OneTimeWarnings();
     private final ConfigurableBeanFactory beans;
     private final ObjectProvider<PolylockProperties> properties;
 
@@ -170,8 +168,9 @@ public final class LockedMethodReader {
     private String name(String value, String description) {
         String name = new LockName(resolve(value).orElse("")).value();
         if (EXPRESSION.matcher(name).find()) {
-            warnings.warn("@Locked on " + description + " uses \"" + name
-                    + "\" literally as its lock name: move the expression to the attribute key");
+            throw new InvalidSetupException(
+                    "@Locked on " + description + " would use \"" + name + "\" literally as its lock name",
+                    "move the expression to the attribute key, or write a name with # there in single quotes");
         }
         return name;
     }

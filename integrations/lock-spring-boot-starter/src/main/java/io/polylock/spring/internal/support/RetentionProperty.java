@@ -5,7 +5,6 @@ import io.polylock.spi.BackendUrl;
 import io.polylock.spi.support.Retention;
 import java.time.Duration;
 import java.util.Optional;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
@@ -15,9 +14,6 @@ import org.springframework.core.env.Environment;
  * @param given empty if the property is not set. Each store then keeps its own default, which is shorter on Redis
  */
 public record RetentionProperty(Optional<Duration> given) {
-
-    private static final String NO_EFFECT =
-            "polylock.retention has no effect with a list of URLs: set the option in the URL of each node";
 
     public static RetentionProperty in(Environment environment) {
         return new RetentionProperty(Binder.get(environment)
@@ -31,16 +27,13 @@ public record RetentionProperty(Optional<Duration> given) {
         return given.map(retention -> add(retention, url)).orElse(url);
     }
 
-    /** One hour is accepted with every URL, also with one that has the option itself, or whose backend has none. */
+    /** One hour is accepted with every single URL, also with one that has the option itself, or whose backend has none. */
     private static String add(Duration retention, String url) {
         BackendUrl parsed = BackendUrl.parse(url);
         boolean isOneHour = retention.equals(Retention.DEFAULT.duration());
         if (parsed.scheme().startsWith("redlock") && parsed.hosts().isEmpty()) {
-            if (!isOneHour) {
-                throw new IllegalArgumentException(NO_EFFECT);
-            }
-            LogFactory.getLog(RetentionProperty.class).warn(NO_EFFECT);
-            return url;
+            throw new IllegalArgumentException(
+                    "polylock.retention has no effect with a list of URLs: set the option in the URL of each node");
         }
         boolean onRedis = parsed.scheme().matches("(rediss?|redissons?|valkeys?|redlocks?)(\\+.*)?");
         if (isOneHour && (!onRedis || parsed.options().containsKey(Retention.OPTION))) {

@@ -37,8 +37,8 @@ class RetentionPropertyTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"redis://a?retention=5000", "file:///locks", "redlock:memory:a;memory:b;memory:c"})
-    void oneHourIsAcceptedWithEveryUrl(String url) {
+    @ValueSource(strings = {"redis://a?retention=5000", "file:///locks"})
+    void oneHourIsAcceptedWithEverySingleUrl(String url) {
         assertThat(with("1h", url)).isEqualTo(url);
     }
 
@@ -55,10 +55,11 @@ class RetentionPropertyTest {
         assertThat(with("1m", url)).endsWith(option + "=60000");
     }
 
-    @Test
-    void isRefusedWithAListOfUrls() {
+    @ParameterizedTest
+    @ValueSource(strings = {"1m", "1h"})
+    void isRefusedWithAListOfUrls(String retention) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> with("1m", "redlock:memory:a;memory:b;memory:c"))
+                .isThrownBy(() -> with(retention, "redlock:memory:a;memory:b;memory:c"))
                 .withMessageContaining("the URL of each node");
     }
 }
