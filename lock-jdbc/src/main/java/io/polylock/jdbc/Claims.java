@@ -126,19 +126,7 @@ final class Claims {
 
     private void confirmBatch(FenceConnection connection, List<Lease> batch, Check check) throws SQLException {
         FenceTable table = FenceTable.of(connection.jdbc(), name);
-        List<Row> rows = rowsOf(batch);
-        List<Row> maybeDeleted =
-                rowsOf(batch.stream().filter(this::hasOutlastedItsRow).toList());
-        Optional<Row> taken;
-        try {
-            Set<String> restored = maybeDeleted.isEmpty() ? Set.of() : table.raise(connection, maybeDeleted);
-            taken = firstOutdated(table, connection, without(restored, rows), check);
-        } catch (SQLException e) {
-            if (table.failureOf(e) == Failure.CHANGED_ROW) {
-                throw withCause(new LeaseLostException(rows.getFirst().name(), LossCause.TAKEN), e);
-            }
-            throw e;
-        }
+        Optional<Row> taken = firstTaken(table, connection, batch, check);
         if (taken.isPresent()) {
             throw new LeaseLostException(taken.get().name(), LossCause.TAKEN);
         }
@@ -149,6 +137,38 @@ final class Claims {
         }
         batch.forEach(lease -> histories.computeIfPresent(
                 lease, (_, past) -> new History(past.claimNanos(), past.confirmations() + 1)));
+    }
+
+    private Optional<Row> firstTaken(FenceTable table, FenceConnection connection, List<Lease> batch, Check check)
+            throws SQLException {
+        List<Row> rows = rowsOf(batch);
+        List<Row> maybeDeleted =
+                rowsOf(batch.stream().filter(this::hasOutlastedItsRow).toList());
+        try {
+            if (table.onlyReads(connection)) {
+                return Optional.empty();
+            }
+            Set<String> restored = maybeDeleted.isEmpty() ? Set.of() : table.raise(connection, maybeDeleted);
+            return firstOutdated(table, connection, without(restored, rows), check);
+        } catch (SQLException e) {
+            if (table.commitsNothing(connection, e)) {
+                return Optional.empty();
+            }
+            if (table.failureOf(e) == Failure.CHANGED_ROW) {
+                throw withCause(new LeaseLostException(rows.getFirst().name(), LossCause.TAKEN), e);
+            }
+            throw table.failureOf(e) == Failure.MISSING_TABLE ? tableOutOfSight(e) : e;
+        }
+    }
+
+    private SQLException tableOutOfSight(SQLException cause) {
+        return new SQLException(
+                "the confirmation has found no table " + name
+                        + "; if the transaction changes its search_path or its database,"
+                        + " name the table with its schema, in withTable() or polylock.fence-table in Spring Boot",
+                cause.getSQLState(),
+                cause.getErrorCode(),
+                cause);
     }
 
     private boolean hasOutlastedItsRow(Lease lease) {

@@ -11,6 +11,7 @@ import static java.sql.Connection.TRANSACTION_READ_COMMITTED;
 import static java.sql.Connection.TRANSACTION_REPEATABLE_READ;
 import static java.sql.Connection.TRANSACTION_SERIALIZABLE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -68,6 +69,7 @@ final class FenceScenarios {
                 test(url, "a long job commits although its row was deleted", FenceScenarios::longJob),
                 test(url, "one call commits before the release", FenceScenarios::oneCall),
                 test(url, "no failure hides that of the work, or a commit", FenceScenarios::failures),
+                test(url, "read-only work needs no confirmation, an earlier write does", FenceScenarios::readOnlyWork),
                 test(url, "a single connection is enough", FenceScenarios::singleConnection),
                 test(url, "the call of Jdbi commits before the release", FenceScenarios::jdbiCall),
                 DynamicTest.dynamicTest(
@@ -431,5 +433,25 @@ final class FenceScenarios {
                 .withMessageContaining("in a transaction already");
         assertThat(db.counter()).isEqualTo(2);
         assertThat(db.locks.holder("a")).isEmpty();
+    }
+
+    private static void readOnlyWork(FenceFixture db) throws Exception {
+        long count = db.fence.call(db.locks.lock("a"), PATIENCE, connection -> {
+            connection.setReadOnly(true);
+            return FenceFixture.read(connection);
+        });
+        assertThat(count).isZero();
+
+        assertThatException()
+                .isThrownBy(() -> db.fence.run(db.locks.lock("a").withTtl(FenceFixture.TTL), PATIENCE, connection -> {
+                    db.overtake("a");
+                    FenceFixture.write(connection, 100);
+                    if (db.isPostgres()) {
+                        PlainSql.execute(connection, "SET TRANSACTION READ ONLY");
+                    } else {
+                        connection.setReadOnly(true);
+                    }
+                }));
+        assertThat(db.counter()).isOne();
     }
 }

@@ -8,14 +8,20 @@ import static java.sql.Connection.TRANSACTION_SERIALIZABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.polylock.Lease;
+import io.polylock.LeaseLostException;
 import io.polylock.LockBackendException;
 import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.driver.RowMapper;
 import io.polylock.servers.PostgresServer;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.sql.Statement;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -23,6 +29,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("gate")
 class PostgresFenceIT {
@@ -110,6 +118,80 @@ class PostgresFenceIT {
 
             assertThat(db.number("SELECT pg_relation_size('polylock_fence') / 8192"))
                     .isBetween(1L, 2L);
+        }
+    }
+
+    private static void failAfterAWrite(Connection connection) throws SQLException {
+        FenceFixture.addOne(connection);
+        assertThatExceptionOfType(SQLException.class).isThrownBy(() -> PlainSql.execute(connection, "SELECT 1 / 0"));
+    }
+
+    @Test
+    void theCommitOfAnAbortedTransactionIsARollbackAsWithoutTheFence() throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url())) {
+            db.fence.run(db.locks.lock("a"), PATIENCE, connection -> {
+                failAfterAWrite(connection);
+                assertThat(Fence.isReadOnly(connection)).isTrue();
+            });
+
+            assertThat(db.counter()).isZero();
+        }
+    }
+
+    /** The driver sets no savepoint for the fetch of a cursor, and returns to the last one when the next statement fails. */
+    @ParameterizedTest
+    @ValueSource(strings = {"always", "conservative", "never"})
+    void aTransactionThatTheDriverRevivesCannotCommitUnconfirmed(String autosave) throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url() + "&autosave=" + autosave)) {
+            Connection connection = db.connect(TRANSACTION_READ_COMMITTED);
+            Lease lease = db.lease("a");
+
+            var _ = catchThrowable(() -> db.fence.run(connection, PATIENCE, List.of(lease), _ -> {
+                db.overtake("a");
+                FenceFixture.write(connection, 100);
+                try (Statement cursor = connection.createStatement()) {
+                    cursor.setFetchSize(1);
+                    RowMapper<Long> numbers = row -> row.getLong(1);
+                    ResultSet rows = cursor.executeQuery("SELECT 1 / (2 - n) FROM generate_series(1, 2) AS n");
+                    assertThatExceptionOfType(SQLException.class).isThrownBy(() -> numbers.readAll(rows));
+                }
+            }));
+
+            assertThat(db.counter()).isOne();
+        }
+    }
+
+    @Test
+    void aTransactionThatHasReturnedToASavepointIsConfirmed() throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url())) {
+            assertThatExceptionOfType(LeaseLostException.class)
+                    .isThrownBy(
+                            () -> db.fence.run(db.locks.lock("a").withTtl(FenceFixture.TTL), PATIENCE, connection -> {
+                                db.overtake("a");
+                                FenceFixture.write(connection, 100);
+                                Savepoint savepoint = connection.setSavepoint();
+                                failAfterAWrite(connection);
+                                connection.rollback(savepoint);
+                            }));
+
+            assertThat(db.counter()).isOne();
+        }
+    }
+
+    @Test
+    void aChangedSearchPathNamesItsRemedy() throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url())) {
+            Fence.Action<RuntimeException> work = connection -> {
+                FenceFixture.addOne(connection);
+                PlainSql.execute(connection, "SET LOCAL search_path TO tenant");
+            };
+
+            assertThatExceptionOfType(SQLException.class)
+                    .isThrownBy(() -> db.fence.run(db.locks.lock("a"), PATIENCE, work))
+                    .withMessageContainingAll("search_path", "withTable", "polylock.fence-table");
+            db.fence.withTable("public.polylock_fence").run(db.locks.lock("a"), PATIENCE, work);
+
+            assertThat(db.counter()).isOne();
         }
     }
 }

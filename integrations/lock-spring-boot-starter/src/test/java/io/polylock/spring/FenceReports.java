@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import org.springframework.jdbc.UncategorizedSQLException;
 import static io.polylock.spring.RunningShop.PATIENCE;
 import static io.polylock.spring.RunningShop.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,10 +8,12 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.polylock.LeaseLostException;
 import io.polylock.LockBackendException;
 import io.polylock.LockEvent;
 import io.polylock.LockListener;
 import io.polylock.LockTimeoutException;
+import io.polylock.jdbc.Fence;
 import io.polylock.servers.testing.Eventually;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -21,6 +22,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.springframework.dao.DuplicateKeyException;
+import org.springframework.jdbc.UncategorizedSQLException;
 
 /** Each failure of the fence reaches the listeners, the meters and the log. The log is throttled, so each check needs a new shop. */
 record FenceReports(RunningShop shop) {
@@ -91,6 +94,34 @@ record FenceReports(RunningShop shop) {
                             shop.outside.execute("DROP TABLE polylock_fence");
                         })));
 
+        assertThat(shop.count()).isZero();
+    }
+
+    /** PostgreSQL has aborted the transaction, so its commit is a rollback. */
+    void aCaughtErrorIsNoFailureOfTheFence() {
+        shop.methods.required(() -> {
+            assertThatExceptionOfType(DuplicateKeyException.class)
+                    .isThrownBy(() -> shop.sql.update("INSERT INTO tally VALUES (1, 5)"));
+        });
+
+        assertThat(shop.count()).isZero();
+        assertThat(shop.context.getBean(Events.class).seen).isEmpty();
+    }
+
+    void aTransactionThatOnlyReadsNeedsNoTable() {
+        shop.outside.execute("DROP TABLE polylock_fence");
+
+        shop.methods.readOnly(shop::read);
+        shop.readOnly(() -> shop.methods.readOnly(shop::read));
+
+        assertThat(shop.context.getBean(Events.class).seen).isEmpty();
+        assertThatExceptionOfType(LeaseLostException.class)
+                .as("a write of what was read without a claim")
+                .isThrownBy(() -> shop.methods.plain(() -> {
+                    long count = shop.read();
+                    Fence.of(shop.database).createTable();
+                    shop.transaction("first", () -> shop.write(count + 1));
+                }));
         assertThat(shop.count()).isZero();
     }
 

@@ -57,10 +57,14 @@ class FencedTransactionsIT {
                     "read-only-second=true"),
             new Setup(shop -> List.of(new FenceReports(shop)::aBusyRowEndsTheWait)),
             new Setup(shop -> List.of(new FenceReports(shop)::aMissingTable)),
+            new Setup(shop -> List.of(new FenceReports(shop)::aTransactionThatOnlyReadsNeedsNoTable)),
+            new Setup(shop -> List.of(new FenceReports(shop)::aCaughtErrorIsNoFailureOfTheFence), "jpa=true"),
             new Setup(shop -> List.of(new FenceReports(shop)::aLargerToken)),
             new Setup(shop -> List.of(new FenceReports(shop)::aRefusedCommit)),
             new Setup(shop -> List.of(new FenceReports(shop)::aFailedConfirmation)),
-            new Setup(shop -> List.of(new FenceReports(shop)::aDataSourceThatThrowsAnUncheckedException), "source=failing"),
+            new Setup(
+                    shop -> List.of(new FenceReports(shop)::aDataSourceThatThrowsAnUncheckedException),
+                    "source=failing"),
             new Setup(shop -> List.of(new FenceRefusals(shop)::aReadWithoutTheTableIsNeverWritten), "source=router"),
             new Setup(shop -> List.of(new FenceReports(shop)::aPoolWithoutConnections), "source=wrapper"));
 
