@@ -19,6 +19,7 @@ import io.polylock.spring.internal.method.LockedMethods;
 import io.polylock.spring.internal.reactive.EventLoopCall;
 import io.polylock.spring.internal.reactive.ReactiveCall;
 import io.polylock.spring.internal.store.LockManagerOpener;
+import io.polylock.spring.internal.store.SharedPool;
 import java.util.SortedMap;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -36,6 +37,7 @@ public final class LockedInterceptor implements MethodInterceptor {
 
     private final LockedMethods methods;
     private final CallFence fence;
+    private final SharedPool sharedPool;
     // Suppliers, because Spring creates the interceptor before all other beans.
     private final SingletonSupplier<LockManager> manager;
     private final SingletonSupplier<Transactions> transactions;
@@ -47,6 +49,7 @@ public final class LockedInterceptor implements MethodInterceptor {
     public LockedInterceptor(LockedMethods methods, CallFence fence, BeanFactory beans) {
         this.fence = fence;
         this.methods = methods;
+        this.sharedPool = new SharedPool(beans);
         this.manager =
                 SingletonSupplier.of(() -> LockManagerOpener.inPreparation().orElseGet(() -> manager(beans)));
         this.transactions = SingletonSupplier.of(
@@ -79,6 +82,7 @@ public final class LockedInterceptor implements MethodInterceptor {
                 observationRegistry.obtain(),
                 staleData.obtain(),
                 fence,
+                sharedPool::canServeCommit,
                 translator.obtain());
         caches.obtain().watchFor(call);
         return switch (method.resultKind()) {

@@ -25,6 +25,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.commons.logging.LogFactory;
 
@@ -45,6 +46,7 @@ public final class HeldLocks {
     private final Map<String, LockSettings> settings;
     private final Map<String, Lease> leases = new LinkedHashMap<>();
     private final Attempts attempts;
+    private final BooleanSupplier storeCanServeCommit;
     private final long acquiredNanos = System.nanoTime();
     private final Runnable release;
     private final Map<String, LossCause> losses = new ConcurrentHashMap<>();
@@ -58,6 +60,7 @@ public final class HeldLocks {
         this.acquiredBy = call.method();
         this.settings = call.locks();
         this.attempts = call.attempts();
+        this.storeCanServeCommit = call.storeCanServeCommit();
         this.release = release;
         // The actions must not refer to the leases, and so not to this object: the manager renews what is reachable.
         Map<String, LossCause> causes = losses;
@@ -135,6 +138,11 @@ public final class HeldLocks {
     public Stream<Lease> fencedLeases() {
         return leases.values().stream()
                 .filter(lease -> settingsOf(lease.lockName()).isFenced());
+    }
+
+    /** Returns the leases for which a transaction asks the store before its commit. */
+    public Stream<Lease> leasesToAskFor() {
+        return storeCanServeCommit.getAsBoolean() ? fencedLeases() : Stream.empty();
     }
 
     public Attempts attempts() {

@@ -38,6 +38,8 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
     private final List<LockPool> pools = new CopyOnWriteArrayList<>();
     private final Queue<Runnable> closings = new ConcurrentLinkedQueue<>();
 
+    private volatile Optional<DataSource> shared = Optional.empty();
+
     public LockConnections(PolylockProperties properties, Environment environment) {
         this.properties = properties;
         this.environment = environment;
@@ -70,13 +72,16 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
     }
 
     public DataSource open(DataSource application) {
-        if (properties.sharePool()) {
-            return application;
+        if (!properties.sharePool() && canCopy(application)) {
+            return copy(application);
         }
-        if (!canCopy(application)) {
-            return share(DataSource.class, application, "a single HikariCP pool");
-        }
-        return copy(application);
+        shared = Optional.of(application);
+        return properties.sharePool() ? application : share(DataSource.class, application, "a single HikariCP pool");
+    }
+
+    /** Returns the data source of the application, if the locks borrow from it. */
+    Optional<DataSource> shared() {
+        return shared;
     }
 
     /** Returns a small pool with the same settings, unless the application shares its pool or that cannot be copied. */
