@@ -23,10 +23,12 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.OverridingClassLoader;
+import org.springframework.core.convert.converter.Converter;
 import org.springframework.core.env.Environment;
 import org.springframework.data.projection.DefaultMethodInvokingMethodInterceptor;
 
@@ -100,6 +102,10 @@ class SelfCallsTest {
             pay(environment.getActiveProfiles().length);
         }
 
+        public void viaSuper() {
+            super.pay(1);
+        }
+
         public void viaStatic() {
             payWith(1, this);
         }
@@ -154,6 +160,7 @@ class SelfCallsTest {
                 "Wrong.reference() > Payments.pay(long)",
                 "Wrong.anonymous() > Payments.pay(long)",
                 "Wrong.inject(Environment) > Payments.pay(long)",
+                "Wrong.viaSuper() > Payments.pay(long)",
                 "Wrong.viaStatic() > Payments.pay(long)",
                 "Wrong.otherKey(long) > Payments.pay(long)",
                 "Wrong.otherName(long) > Payments.pay(long)",
@@ -288,6 +295,39 @@ class SelfCallsTest {
             assertThat(context.getBean(Right.class).onTheProxy()).isEqualTo("bridged");
             assertThat(context.getBean(StringBuilder.class)).hasToString("bean");
         });
+    }
+
+    static class Job implements SmartLifecycle, Converter<String, String> {
+        @Override
+        @Locked("job")
+        public void start() {}
+
+        @Override
+        public void stop() {}
+
+        @Override
+        public boolean isRunning() {
+            return false;
+        }
+
+        @Override
+        @Locked("job")
+        public String convert(String source) {
+            return source;
+        }
+    }
+
+    static class StoppingJob extends Job {
+        @Override
+        @Locked("job")
+        public void stop() {}
+    }
+
+    @Test
+    void acceptsOnlyThoseDefaultMethodsOfSpringThatItsUsualCallsDoNotPass() {
+        runner.withBean(Job.class).run(context -> assertThat(context).hasNotFailed());
+
+        assertRefused(runner.withBean(StoppingJob.class), "SmartLifecycle.stop(Runnable) > StoppingJob.stop()");
     }
 
     abstract static class Template<T> {
