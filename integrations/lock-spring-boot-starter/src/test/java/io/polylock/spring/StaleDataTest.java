@@ -3,8 +3,10 @@ package io.polylock.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.apache.ibatis.annotations.Select;
 import org.junit.jupiter.api.AutoClose;
@@ -20,6 +22,8 @@ import org.springframework.context.annotation.Import;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Which calls the starter refuses for stale data. {@link StaleDataIT} checks that against real snapshots. */
@@ -125,6 +129,24 @@ class StaleDataTest {
                     .isThrownBy(() -> accounts.move(() -> {}))
                     .withMessageContaining("Accounts.move");
         });
+    }
+
+    @Test
+    void theRefusalOfAListenerNamesItsFinishedTransaction() {
+        AtomicReference<Throwable> refusal = new AtomicReference<>();
+        TransactionSynchronization listener = new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                refusal.set(catchThrowable(() -> accounts.limitedMove(() -> {})));
+            }
+        };
+
+        inTransaction(
+                Isolation.REPEATABLE_READ, () -> TransactionSynchronizationManager.registerSynchronization(listener));
+
+        assertThat(refusal.get())
+                .hasMessageContainingAll("a finished transaction", "REQUIRES_NEW")
+                .hasMessageNotContaining("READ_COMMITTED");
     }
 
     @Test
