@@ -10,13 +10,17 @@ import io.polylock.spring.JpaShop.Cart;
 import io.polylock.spring.JpaShop.Coupon;
 import io.polylock.spring.JpaShop.Gift;
 import io.polylock.spring.JpaShop.Item;
+import io.polylock.spring.JpaShop.Label;
 import io.polylock.spring.JpaShop.Rate;
 import io.polylock.spring.JpaShop.Stock;
 import io.polylock.spring.JpaShop.StockId;
 import io.polylock.spring.JpaShop.Total;
 import io.polylock.spring.JpaShop.Wallet;
+import jakarta.persistence.EntityGraph;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.criteria.CriteriaQuery;
+import jakarta.persistence.criteria.Join;
 import java.math.BigDecimal;
 import java.net.URL;
 import java.time.Instant;
@@ -36,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -134,6 +139,17 @@ class JpaComparisonTest {
     private static void earlierCall(Runnable work) {
         new TransactionTemplate(CONTEXT.getBean(JpaTransactionManager.class))
                 .executeWithoutResult(status -> work.run());
+    }
+
+    private static void earlierFlush(EntityManager entities, Runnable work) {
+        earlierCall(() -> {
+            work.run();
+            entities.flush();
+        });
+    }
+
+    private static Cart fetched(EntityManager entities, String joins) {
+        return entities.createQuery("select c from cart c " + joins, Cart.class).getSingleResult();
     }
 
     private static <T> T nativeResult(EntityManager entities, Class<T> type, String sql) {
@@ -307,7 +323,61 @@ class JpaComparisonTest {
                             Item item = nativeResult(em, Item.class, "SELECT * FROM item WHERE id = 1");
                             return () -> item.amount++;
                         },
-                        "UPDATE cart SET amount = 100"));
+                        "UPDATE cart SET amount = 100",
+                        "UPDATE item SET amount = 100"),
+                row(
+                        "native query of plain columns",
+                        em -> {
+                            Item item = nativeResult(
+                                    em, Item.class, "select i.id, i.amount, cart_id from item as i where id = 1");
+                            return () -> item.amount++;
+                        },
+                        "UPDATE item SET amount = 100"),
+                row("fetch join", em -> sum(em, fetched(em, "left join fetch c.items where c.id = 1").items), NEW_ITEM),
+                row(
+                        "fetch join with an alias",
+                        em -> sum(em, fetched(em, "join fetch c.items i left join fetch i.cart order by i.id").items),
+                        NEW_ITEM),
+                row(
+                        "entity graph",
+                        em -> {
+                            EntityGraph<Cart> graph = em.createEntityGraph(Cart.class);
+                            graph.addAttributeNodes("items");
+                            CriteriaQuery<Cart> query = em.getCriteriaBuilder().createQuery(Cart.class);
+                            query.from(Cart.class);
+                            return sum(
+                                    em,
+                                    em.createQuery(query)
+                                            .setHint("jakarta.persistence.fetchgraph", graph)
+                                            .getSingleResult()
+                                            .items);
+                        },
+                        NEW_ITEM),
+                row("child that the request has moved without removing it", em -> {
+                    List<Item> items = loaded(cart(em).items);
+                    earlierFlush(em, () -> items.getLast().cart = null);
+                    return sum(em, items);
+                }),
+                row("child that the request has deleted without removing it", em -> {
+                    Item item = em.find(Item.class, 2L);
+                    Cart cart = cart(em);
+                    List<Item> items = loaded(cart.returns);
+                    earlierFlush(em, () -> em.remove(item));
+                    return items::size;
+                }),
+                row("entity that the request has hidden", em -> {
+                    List<Item> items = loaded(cart(em).items);
+                    earlierFlush(em, () -> items.getLast().amount = -1);
+                    return sum(em, items);
+                }),
+                row(
+                        "pending change of another column with a dynamic update",
+                        em -> {
+                            Label label = em.find(Label.class, 1L);
+                            label.colour = "red";
+                            return () -> label.text += "x";
+                        },
+                        "UPDATE label SET text = 'b'"));
     }
 
     static Stream<Arguments> requestsAndWrites() {
@@ -336,14 +406,6 @@ class JpaComparisonTest {
                         },
                         "a fetch join or a filter"),
                 row(
-                        "inverse side that the request has not maintained",
-                        em -> {
-                            List<Item> items = loaded(cart(em).items);
-                            earlierCall(() -> items.getLast().cart = null);
-                            return sum(em, items);
-                        },
-                        "a write of this request"),
-                row(
                         "computed column",
                         em -> {
                             Item item = nativeResult(
@@ -359,29 +421,37 @@ class JpaComparisonTest {
                         },
                         "cannot be read from a table"),
                 row(
-                        "formula of a written entity",
-                        em -> {
-                            Stock stock = em.find(Stock.class, new StockId(1, 1));
-                            earlierCall(() -> stock.amount++);
-                            return () -> stock.twice;
-                        },
-                        "Hibernate does not update"),
-                row(
-                        "default of an inserted entity",
-                        em -> {
-                            Cart cart = new Cart();
-                            earlierCall(() -> em.persist(cart));
-                            return () -> "" + cart.visits;
-                        },
-                        "Hibernate does not update"),
-                row(
-                        "restriction",
+                        "hidden entity with an embeddable",
                         em -> {
                             Cart cart = cart(em);
                             earlierCall(() -> cart.hidden = true);
                             return () -> cart.hidden = false;
                         },
-                        "a restriction"));
+                        "a restriction"),
+                row(
+                        "fetch join with a further inner join",
+                        em -> sum(em, fetched(em, "join fetch c.items i join i.cart o on i.amount > 1").items),
+                        "a fetch join or a filter"),
+                row(
+                        "criteria with a filtered fetch join",
+                        em -> {
+                            CriteriaQuery<Cart> query = em.getCriteriaBuilder().createQuery(Cart.class);
+                            Join<?, ?> items =
+                                    (Join<?, ?>) query.from(Cart.class).fetch("items");
+                            query.where(items.get("amount").in(2L));
+                            return sum(em, em.createQuery(query).getSingleResult().items);
+                        },
+                        "a fetch join or a filter"),
+                row(
+                        "computed column in a subquery",
+                        em -> {
+                            Item item = nativeResult(
+                                    em,
+                                    Item.class,
+                                    "SELECT * FROM (SELECT id, cart_id, amount * 10 AS amount FROM item) item WHERE id = 1");
+                            return () -> item.amount;
+                        },
+                        "native query and differs"));
     }
 
     @ParameterizedTest
@@ -483,7 +553,7 @@ class JpaComparisonTest {
     @Test
     void anOutdatedResultOfANativeQueryCannotOverwriteItsRow() {
         inRequest(em -> {
-            Item item = nativeResult(em, Item.class, "SELECT * FROM item WHERE id = 1");
+            Item item = nativeResult(em, Item.class, "SELECT id, cart_id, amount + 0 AS amount FROM item WHERE id = 1");
             otherProcess.update("UPDATE item SET amount = 100");
 
             return assertThatIllegalStateException().isThrownBy(() -> service.locked(() -> item.amount++));
@@ -491,6 +561,76 @@ class JpaComparisonTest {
 
         assertThat(otherProcess.queryForList("SELECT amount FROM item", Long.class))
                 .containsOnly(100L);
+    }
+
+    @Test
+    void theColumnsThatTheDatabaseHasComputedForAWriteOfTheRequestAreLoaded() {
+        inRequest(em -> {
+            Stock stock = em.find(Stock.class, new StockId(1, 1));
+            Cart cart = new Cart();
+            earlierCall(() -> {
+                stock.amount = 4;
+                em.persist(cart);
+            });
+            cart.amount = 7;
+
+            return assertThat(service.locked(() -> stock.twice + " " + cart.visits))
+                    .isEqualTo("8 9");
+        });
+
+        assertThat(otherProcess.queryForList("SELECT amount FROM cart WHERE id = 0", Long.class))
+                .containsExactly(7L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UPDATE item SET amount = -5 WHERE id = 1", "UPDATE item SET cart_id = NULL WHERE id = 1"})
+    void aHiddenRowThatAnotherProcessHasChangedIsRefused(String write) {
+        inRequest(em -> {
+            Item item = em.find(Item.class, 1L);
+            earlierCall(() -> item.amount = -1);
+            otherProcess.update(write);
+
+            return assertThatIllegalStateException()
+                    .isThrownBy(() -> service.locked(() -> item.amount++))
+                    .withMessageContaining("a restriction");
+        });
+    }
+
+    @Test
+    void aRowThatAnotherProcessHasHiddenIsRefused() {
+        inRequest(em -> {
+            Item item = em.find(Item.class, 1L);
+            earlierCall(() -> item.amount++);
+            otherProcess.update("UPDATE item SET amount = -1");
+
+            return assertThatIllegalStateException()
+                    .isThrownBy(() -> service.locked(() -> item.amount++))
+                    .withMessageContaining("a restriction");
+        });
+    }
+
+    @Test
+    void aChildThatTheRequestHasDetachedAndAnotherProcessHasDeletedIsNotSeen() {
+        inRequest(em -> {
+            List<Item> items = loaded(cart(em).returns);
+            em.detach(em.find(Item.class, 2L));
+            otherProcess.update("DELETE FROM item WHERE id = 2");
+
+            return assertThat(service.locked(items::size)).isEqualTo(1);
+        });
+    }
+
+    /** Both may have added to the same old value. */
+    @Test
+    void aPendingChangeOfTheSameColumnIsRefusedDespiteADynamicUpdate() {
+        inRequest(em -> {
+            em.find(Label.class, 1L).text += "x";
+            otherProcess.update("UPDATE label SET text = text || 'x'");
+
+            return assertThatExceptionOfType(OptimisticLockingFailureException.class)
+                    .isThrownBy(() -> service.locked(() -> ""))
+                    .withMessageContaining("an unsaved change");
+        });
     }
 
     @Test

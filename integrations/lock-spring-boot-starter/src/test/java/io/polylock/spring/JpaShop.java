@@ -35,6 +35,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.hibernate.annotations.DynamicUpdate;
 import org.hibernate.annotations.Filter;
 import org.hibernate.annotations.FilterDef;
 import org.hibernate.annotations.Formula;
@@ -130,6 +131,10 @@ final class JpaShop {
         @Filter(name = "large")
         List<Item> items = new ArrayList<>();
 
+        /** The same rows, without a cascade. */
+        @OneToMany(mappedBy = "cart")
+        List<Item> returns = new ArrayList<>();
+
         @ManyToMany
         @JoinTable(name = "cart_coupon")
         Set<Coupon> coupons = new HashSet<>();
@@ -166,6 +171,7 @@ final class JpaShop {
     }
 
     @Entity(name = "item")
+    @SQLRestriction("amount >= 0")
     @FilterDef(name = "large", defaultCondition = "amount > 1")
     static class Item {
         @Id
@@ -179,11 +185,13 @@ final class JpaShop {
     }
 
     @Entity(name = "label")
+    @DynamicUpdate
     static class Label {
         @Id
         long id;
 
         String text;
+        String colour;
     }
 
     @Entity(name = "coupon")

@@ -12,6 +12,7 @@ import java.time.temporal.ChronoField;
 import java.time.temporal.ChronoUnit;
 import java.time.temporal.Temporal;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Date;
 import java.util.Iterator;
@@ -27,6 +28,7 @@ import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.type.BasicType;
 import org.hibernate.type.CompositeType;
+import org.hibernate.type.EntityType;
 import org.hibernate.type.Type;
 import org.hibernate.type.descriptor.java.spi.FormatMapperBasedJavaType;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +56,20 @@ record MappedValues(SessionImplementor session) {
                     || sameColumn(column(basic, known), column(basic, stored));
         }
         return known != null && stored != null && type.isEqual(known, stored, session.getFactory());
+    }
+
+    /** Like {@link #same}, for a snapshot of the database, which has an id for an entity. Returns false for an embeddable, which it lacks. */
+    boolean isStoredAs(Type type, @Nullable Object known, @Nullable Object columns) {
+        if (type.isCollectionType() || (type instanceof EntityType association && association.isOneToOne())) {
+            return true; // The row has no column for it.
+        }
+        if (type instanceof BasicType<?>) {
+            return isComparable(known) && isComparable(columns) && same(type, known, columns);
+        }
+        boolean[] allColumns =
+                new boolean[type.getColumnSpan(session.getFactory().getRuntimeMetamodels())];
+        Arrays.fill(allColumns, true);
+        return type instanceof EntityType && !type.isModified(columns, known, allColumns, session);
     }
 
     /** Returns false for a stream, which a comparison would consume, and for a lazy attribute that is not loaded. */
