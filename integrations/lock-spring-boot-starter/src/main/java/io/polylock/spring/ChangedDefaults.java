@@ -43,8 +43,9 @@ final class ChangedDefaults implements SmartInitializingSingleton {
                 && !environment.containsProperty("spring.datasource.type")) {
             POOLS.forEach((prefix, type) -> {
                 if (hasSettings(prefix)) {
-                    throw new InvalidSetupException("Spring Boot uses HikariCP, which lock-jdbc brings, and ignores " + prefix
-                            + ".*", "set spring.datasource.type=" + type + ", or remove these settings");
+                    throw new InvalidSetupException(
+                            "Spring Boot uses HikariCP, which lock-jdbc brings, and ignores " + prefix + ".*",
+                            "set spring.datasource.type=" + type + ", or remove these settings");
                 }
             });
         }
@@ -52,7 +53,9 @@ final class ChangedDefaults implements SmartInitializingSingleton {
                 && beans.containsBeanDefinition(JCACHE_OF_BOOT)
                 && !environment.containsProperty("spring.cache.type")
                 && !hasSettings("spring.cache.jcache")) {
-            throw new InvalidSetupException("Spring Boot keeps the caches in JCache, because lock-redisson brings a provider of it", "set spring.cache.type, for example to redis or caffeine, or to jcache if that is intended");
+            throw new InvalidSetupException(
+                    "Spring Boot keeps the caches in JCache, because lock-redisson brings a provider of it",
+                    "set spring.cache.type, for example to redis or caffeine, or to jcache if that is intended");
         }
     }
 

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import io.polylock.LockBackendException;
 import static io.polylock.spring.RunningShop.PATIENCE;
 import static io.polylock.spring.RunningShop.assertRefused;
 import static io.polylock.spring.RunningShop.onOtherThread;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.LockBackendException;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.spring.internal.transaction.OpenTransaction;
 import java.time.Duration;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import java.util.function.Consumer;
 import static io.polylock.spring.RunningShop.PATIENCE;
 import static io.polylock.spring.RunningShop.inBackground;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +10,7 @@ import io.polylock.LockManager;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Phaser;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Callers that need a second connection for their claim. */

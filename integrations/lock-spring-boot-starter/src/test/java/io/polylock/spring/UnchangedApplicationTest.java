@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import io.polylock.spring.internal.support.InvalidSetupException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.spring.internal.support.InvalidSetupException;
 import java.util.List;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.Advisor;
@@ -22,8 +21,6 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
@@ -131,7 +128,9 @@ class UnchangedApplicationTest {
                 .forEach(application ->
                         application.run(context -> assertThat(context).hasSingleBean(HikariDataSource.class)));
 
-        configured.run(context -> assertThat(context).getFailure().isInstanceOf(InvalidSetupException.class)
+        configured.run(context -> assertThat(context)
+                .getFailure()
+                .isInstanceOf(InvalidSetupException.class)
                 .hasMessageContaining("set spring.datasource.type=org.apache.tomcat.jdbc.pool.DataSource"));
     }
 
@@ -151,6 +150,9 @@ class UnchangedApplicationTest {
                 .forEach(application ->
                         application.run(context -> assertThat(context).hasNotFailed()));
 
-        onJCache.run(context -> assertThat(context).getFailure().isInstanceOf(InvalidSetupException.class).hasMessageContaining("set spring.cache.type"));
+        onJCache.run(context -> assertThat(context)
+                .getFailure()
+                .isInstanceOf(InvalidSetupException.class)
+                .hasMessageContaining("set spring.cache.type"));
     }
 }

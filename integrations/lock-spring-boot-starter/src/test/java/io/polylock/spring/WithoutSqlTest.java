@@ -27,7 +27,9 @@ class WithoutSqlTest {
                     .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))
                     .withPropertyValues("polylock.url=memory:WithoutSqlTest")
                     .withBean("job", Job.class)
-                    .run(context -> assertThat(context.getBean("job", Supplier.class).get()).isEqualTo("job"));
+                    .run(context -> assertThat(
+                                    context.getBean("job", Supplier.class).get())
+                            .isEqualTo("job"));
         }
     }
 
@@ -35,7 +37,8 @@ class WithoutSqlTest {
     void anApplicationWithoutSqlLibrariesStartsAndLocks() throws Exception {
         try (URLClassLoader loader =
                 ClassPath.without("HikariCP", "lock-jdbc", "spring-jdbc", "spring-orm", "hibernate-core")) {
-            assertThat(loader.getResource("com/zaxxer/hikari/HikariDataSource.class")).isNull();
+            assertThat(loader.getResource("com/zaxxer/hikari/HikariDataSource.class"))
+                    .isNull();
 
             Runnable start = loader.loadClass(Start.class.getName())
                     .asSubclass(Runnable.class)

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.transaction;
 
-import io.polylock.spring.ClassPath;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.File;
+import io.polylock.spring.ClassPath;
 import java.lang.reflect.Method;
-import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
