@@ -348,12 +348,13 @@ class JpaTest {
     void aRefusedCallIsRefusedAgainAlthoughItsTransactionKeepsTheLock() {
         inTransaction(() -> {
             Account account = outdatedAccount();
-            account.changed = Instant.EPOCH;
+            account.balance = 7;
             for (int attempt = 0; attempt < 2; attempt++) {
                 assertThatExceptionOfType(OptimisticLockingFailureException.class)
                         .isThrownBy(() -> bank.run(() -> account.balance++))
                         .withMessageContaining("unsaved change");
             }
+            account.balance = 0; // The caller gives up its change.
         });
 
         assertThat(balances()).containsExactly(100L, 0L);
