@@ -8,10 +8,12 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.polylock.LeaseLostException;
 import io.polylock.LockBackendException;
 import io.polylock.LockEvent;
 import io.polylock.LockListener;
 import io.polylock.LockTimeoutException;
+import io.polylock.jdbc.Fence;
 import io.polylock.servers.testing.Eventually;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -20,6 +22,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.springframework.dao.DuplicateKeyException;
+import org.springframework.jdbc.UncategorizedSQLException;
 
 /** Each failure of the fence reaches the listeners, the meters and the log. The log is throttled, so each check needs a new shop. */
 record FenceReports(RunningShop shop) {
@@ -78,6 +82,57 @@ record FenceReports(RunningShop shop) {
 
     void aRefusedCommit() {
         assertReported("failed", "lock 'a'", () -> new RivalHolder(shop).assertOvertakes(shop.methods::required));
+    }
+
+    void aFailedConfirmation() {
+        assertReported(
+                "failed",
+                "its confirmation in polylock_fence failed",
+                () -> assertThatExceptionOfType(UncategorizedSQLException.class)
+                        .isThrownBy(() -> shop.methods.required(() -> {
+                            shop.increment();
+                            shop.outside.execute("DROP TABLE polylock_fence");
+                        })));
+
+        assertThat(shop.count()).isZero();
+    }
+
+    /** PostgreSQL has aborted the transaction, so its commit is a rollback. */
+    void aCaughtErrorIsNoFailureOfTheFence() {
+        shop.methods.required(() -> {
+            assertThatExceptionOfType(DuplicateKeyException.class)
+                    .isThrownBy(() -> shop.sql.update("INSERT INTO tally VALUES (1, 5)"));
+        });
+
+        assertThat(shop.count()).isZero();
+        assertThat(shop.context.getBean(Events.class).seen).isEmpty();
+    }
+
+    void aTransactionThatOnlyReadsNeedsNoTable() {
+        shop.outside.execute("DROP TABLE polylock_fence");
+
+        shop.methods.readOnly(shop::read);
+        shop.readOnly(() -> shop.methods.readOnly(shop::read));
+
+        assertThat(shop.context.getBean(Events.class).seen).isEmpty();
+        assertThatExceptionOfType(LeaseLostException.class)
+                .as("a write of what was read without a claim")
+                .isThrownBy(() -> shop.methods.plain(() -> {
+                    long count = shop.read();
+                    Fence.of(shop.database).createTable();
+                    shop.transaction("first", () -> shop.write(count + 1));
+                }));
+        assertThat(shop.count()).isZero();
+    }
+
+    /** Only a router without a target may fail without stopping the method. */
+    void aDataSourceThatThrowsAnUncheckedException() {
+        assertReported(
+                "failed",
+                "no connection",
+                () -> assertThatExceptionOfType(LockBackendException.class)
+                        .isThrownBy(() -> shop.methods.plain(RunningShop::noWork))
+                        .withMessageContaining("select it before the lock"));
     }
 
     /** The method would read without a claim if it ran, and could write that after the next transaction has claimed. */

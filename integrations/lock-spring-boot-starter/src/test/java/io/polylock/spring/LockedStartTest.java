@@ -20,7 +20,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import kotlin.Metadata;
 import kotlin.coroutines.Continuation;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -30,8 +29,6 @@ import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.http.ResponseEntity;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.servlet.mvc.method.annotation.SseEmitter;
@@ -267,12 +264,13 @@ public class LockedStartTest {
 
     static class ExpressionAsName {
         @Locked("orders/#id")
-        public void pay(long id) {}
+        public void refused(long id) {}
     }
 
     static List<Arguments> refused() {
         return List.of(
                 Arguments.of(MissingName.class, "no.such.property"),
+                Arguments.of(ExpressionAsName.class, "move the expression to the attribute key"),
                 Arguments.of(UnknownVariable.class, "#id in the key is no parameter"),
                 Arguments.of(TooManyPermits.class, "permits must be a number from 1 to 100 but is 101"),
                 Arguments.of(ZeroMaxHold.class, "maxHold must be positive"),
@@ -340,14 +338,6 @@ public class LockedStartTest {
     void refusesAPublisherWithoutReactor() {
         assertRefused(
                 runner.withBean(Publishing.class).withClassLoader(new FilteredClassLoader("reactor")), "reactor-core");
-    }
-
-    @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void warnsOfAnExpressionInTheName(CapturedOutput log) {
-        runner.withBean(ExpressionAsName.class)
-                .run(context -> assertThat(context).hasNotFailed());
-        assertThat(log.getAll()).containsOnlyOnce("uses \"orders/#id\" literally");
     }
 
     public static class Job {

@@ -4,11 +4,11 @@ package io.polylock.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.spring.internal.support.InvalidSetupException;
 import java.util.List;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.Advisor;
@@ -21,8 +21,6 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
@@ -116,8 +114,7 @@ class UnchangedApplicationTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void warnsIfHikariReplacesAConfiguredPool(CapturedOutput log) {
+    void refusesToStartIfHikariReplacesAConfiguredPool() {
         ApplicationContextRunner runner = new ApplicationContextRunner()
                 .withConfiguration(STARTER)
                 .withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class))
@@ -126,21 +123,20 @@ class UnchangedApplicationTest {
 
         List.of(
                         runner,
-                        configured,
                         configured.withPropertyValues("spring.datasource.type=com.zaxxer.hikari.HikariDataSource"),
                         configured.withBean(DataSource.class, HikariDataSource::new))
                 .forEach(application ->
                         application.run(context -> assertThat(context).hasSingleBean(HikariDataSource.class)));
 
-        assertThat(log)
-                .containsOnlyOnce("Spring Boot uses HikariCP")
-                .contains("set spring.datasource.type=org.apache.tomcat.jdbc.pool.DataSource");
+        configured.run(context -> assertThat(context)
+                .getFailure()
+                .isInstanceOf(InvalidSetupException.class)
+                .hasMessageContaining("set spring.datasource.type=org.apache.tomcat.jdbc.pool.DataSource"));
     }
 
     /** The tests lack the cache module of Spring Boot, so a bean has the name of its configuration. */
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void warnsIfRedissonBecomesTheCacheProvider(CapturedOutput log) {
+    void refusesToStartIfRedissonBecomesTheCacheProvider() {
         ApplicationContextRunner runner =
                 new ApplicationContextRunner().withConfiguration(STARTER).withPropertyValues(STORE);
         ApplicationContextRunner onJCache =
@@ -148,13 +144,15 @@ class UnchangedApplicationTest {
 
         List.of(
                         runner,
-                        onJCache,
                         onJCache.withPropertyValues("spring.cache.type=jcache"),
                         onJCache.withPropertyValues("spring.cache.jcache.config=classpath:caches.yaml"),
                         onJCache.withClassLoader(new FilteredClassLoader("io.polylock.redisson")))
                 .forEach(application ->
                         application.run(context -> assertThat(context).hasNotFailed()));
 
-        assertThat(log).containsOnlyOnce("set spring.cache.type");
+        onJCache.run(context -> assertThat(context)
+                .getFailure()
+                .isInstanceOf(InvalidSetupException.class)
+                .hasMessageContaining("set spring.cache.type"));
     }
 }

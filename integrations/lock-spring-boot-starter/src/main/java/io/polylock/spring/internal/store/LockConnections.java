@@ -38,6 +38,8 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
     private final List<LockPool> pools = new CopyOnWriteArrayList<>();
     private final Queue<Runnable> closings = new ConcurrentLinkedQueue<>();
 
+    private volatile Optional<DataSource> shared = Optional.empty();
+
     public LockConnections(PolylockProperties properties, Environment environment) {
         this.properties = properties;
         this.environment = environment;
@@ -70,13 +72,16 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
     }
 
     public DataSource open(DataSource application) {
-        if (properties.sharePool()) {
-            return application;
+        if (!properties.sharePool() && canCopy(application)) {
+            return copy(application);
         }
-        if (!canCopy(application)) {
-            return share(DataSource.class, application, "a single HikariCP pool");
-        }
-        return copy(application);
+        shared = Optional.of(application);
+        return properties.sharePool() ? application : share(DataSource.class, application, "a single HikariCP pool");
+    }
+
+    /** Returns the data source of the application, if the locks borrow from it. */
+    Optional<DataSource> shared() {
+        return shared;
     }
 
     /** Returns a small pool with the same settings, unless the application shares its pool or that cannot be copied. */
@@ -84,8 +89,8 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
         if (properties.sharePool() || !canCopy(application)) {
             return Optional.empty();
         }
-        LockPool copy = copy(application);
-        copy.setReadOnly(LockPool.behind(application).isReadOnly());
+        DataSource copy = copy(application);
+        LockPool.behind(copy).setReadOnly(LockPool.behind(application).isReadOnly());
         return Optional.of(copy);
     }
 
@@ -94,7 +99,8 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
         return LockPool.behind(application);
     }
 
-    private LockPool copy(DataSource application) {
+    /** No signature may name {@link LockPool}, because Spring inspects this bean in applications without HikariCP too. */
+    private DataSource copy(DataSource application) {
         LockPool pool = new LockPool(application, properties.poolSize());
         pools.add(pool);
         closings.add(pool::close);
