@@ -79,25 +79,6 @@ if again or token > now then
   keep = string.format('%.0f', math.max(left, math.ceil((token - now) / 1000)) + (ttl_plus_retention - ttl))
 end
 
--- An optional last argument makes the script refuse a writable replica. It can also turn the reply into
--- {answer, number of replicas}, where -1 means that the server does not permit INFO.
-local check, replicas = ARGV[#ARGV], false
-if check == 'with replicas' or check == 'on master' then
-  local facts = redis.pcall('info', 'replication')
-  facts = type(facts) == 'string' and facts or ''
-  if string.find(facts, 'slave_read_only:0', 1, true) then
-    return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
-  end
-  replicas = check == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
-  -- A replica that has acknowledged nothing may still be copying or loading the data, and then cannot answer WAIT.
-  for _ in string.gmatch(replicas and facts or '', ',offset=0,') do
-    replicas = replicas - 1
-  end
-end
-local function with_replicas(answer)
-  return replicas and {answer, replicas} or answer
-end
-
 -- The companion is written first, so a refusal of a later write only leaves a gap in the tokens.
 redis.call('set', companion_key, token_text .. ' ' .. string.sub(owner, 1, 8) .. ' ' .. label, 'px', keep)
 redis.call('hset', lock_key, owner, '1')
@@ -109,4 +90,4 @@ if type(expires) == 'table' then
   return expires
 end
 
-return with_replicas(token_text)
+return token_text

@@ -104,25 +104,6 @@ if not own then
   end
 end
 
--- An optional last argument makes the script refuse a writable replica. It can also turn the reply into
--- {answer, number of replicas}, where -1 means that the server does not permit INFO.
-local check, replicas = ARGV[#ARGV], false
-if check == 'with replicas' or check == 'on master' then
-  local facts = redis.pcall('info', 'replication')
-  facts = type(facts) == 'string' and facts or ''
-  if string.find(facts, 'slave_read_only:0', 1, true) then
-    return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
-  end
-  replicas = check == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
-  -- A replica that has acknowledged nothing may still be copying or loading the data, and then cannot answer WAIT.
-  for _ in string.gmatch(replicas and facts or '', ',offset=0,') do
-    replicas = replicas - 1
-  end
-end
-local function with_replicas(answer)
-  return replicas and {answer, replicas} or answer
-end
-
 -- All readers of a group share one fencing token. The companion is written first, so that a full server refuses the grant.
 local starts = not own and #others == 0
 local token = tonumber(digits or 0)
@@ -147,4 +128,4 @@ end
 if starts or id ~= group then
   signal(publish, channel) -- the readers that wait in other processes can join a new group
 end
-return with_replicas(string.format('%.0f', token))
+return string.format('%.0f', token)

@@ -57,28 +57,9 @@ local function store_members(own_end)
   store(table.concat(others, ' '), string.format('%.0f', math.max(last, own_end or 0)))
 end
 
--- An optional last argument makes the script refuse a writable replica. It can also turn the reply into
--- {answer, number of replicas}, where -1 means that the server does not permit INFO.
-local check, replicas = ARGV[#ARGV], false
-if check == 'with replicas' or check == 'on master' then
-  local facts = redis.pcall('info', 'replication')
-  facts = type(facts) == 'string' and facts or ''
-  if string.find(facts, 'slave_read_only:0', 1, true) then
-    return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
-  end
-  replicas = check == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
-  -- A replica that has acknowledged nothing may still be copying or loading the data, and then cannot answer WAIT.
-  for _ in string.gmatch(replicas and facts or '', ',offset=0,') do
-    replicas = replicas - 1
-  end
-end
-local function with_replicas(answer)
-  return replicas and {answer, replicas} or answer
-end
-
 if not own then
   write_nothing()
-  return with_replicas(kind == 'none' and ABSENT or OTHER_OWNER)
+  return kind == 'none' and ABSENT or OTHER_OWNER
 end
 local others_remain = #others > 0
 if others_remain then
@@ -109,6 +90,6 @@ local function signal(command, to)
 end
 
 if others_remain then
-  return with_replicas(HELD)
+  return HELD
 end
-return with_replicas(type(signal(publish, channel)) == 'table' and HELD_UNSIGNALLED or GROUP_ENDED)
+return type(signal(publish, channel)) == 'table' and HELD_UNSIGNALLED or GROUP_ENDED

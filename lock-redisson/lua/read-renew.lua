@@ -39,25 +39,6 @@ if not own then
   return kind == 'none' and ABSENT or OTHER_OWNER
 end
 
--- An optional last argument makes the script refuse a writable replica. It can also turn the reply into
--- {answer, number of replicas}, where -1 means that the server does not permit INFO.
-local check, replicas = ARGV[#ARGV], false
-if check == 'with replicas' or check == 'on master' then
-  local facts = redis.pcall('info', 'replication')
-  facts = type(facts) == 'string' and facts or ''
-  if string.find(facts, 'slave_read_only:0', 1, true) then
-    return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
-  end
-  replicas = check == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
-  -- A replica that has acknowledged nothing may still be copying or loading the data, and then cannot answer WAIT.
-  for _ in string.gmatch(replicas and facts or '', ',offset=0,') do
-    replicas = replicas - 1
-  end
-end
-local function with_replicas(answer)
-  return replicas and {answer, replicas} or answer
-end
-
 -- Each companion must outlast its lease by the retention. It gets a little more, which saves most renewals this write.
 local keep, extended = ttl + retention, false
 for i = 2, #KEYS, 2 do
@@ -84,4 +65,4 @@ local own_end = string.format('%.0f', own)
 replace(string.sub(entries, 1, before_end) .. own_end .. string.sub(entries, before_end + #digits + 1),
   own - millis > left and own_end)
 
-return with_replicas(HELD)
+return HELD

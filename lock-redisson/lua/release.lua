@@ -11,27 +11,8 @@ if type(freed) == 'table' and not string.find(freed.err, 'WRONGTYPE', 1, true) t
   return freed
 end
 
--- An optional last argument makes the script refuse a writable replica. It can also turn the reply into
--- {answer, number of replicas}, where -1 means that the server does not permit INFO.
-local check, replicas = ARGV[#ARGV], false
-if check == 'with replicas' or check == 'on master' then
-  local facts = redis.pcall('info', 'replication')
-  facts = type(facts) == 'string' and facts or ''
-  if string.find(facts, 'slave_read_only:0', 1, true) then
-    return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
-  end
-  replicas = check == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
-  -- A replica that has acknowledged nothing may still be copying or loading the data, and then cannot answer WAIT.
-  for _ in string.gmatch(replicas and facts or '', ',offset=0,') do
-    replicas = replicas - 1
-  end
-end
-local function with_replicas(answer)
-  return replicas and {answer, replicas} or answer
-end
-
 if freed ~= 1 then
-  return with_replicas(freed == 0 and redis.call('exists', lock_key) == 0 and ABSENT or OTHER_OWNER)
+  return freed == 0 and redis.call('exists', lock_key) == 0 and ABSENT or OTHER_OWNER
 end
 
 -- A lease that ends much earlier than its TTL shortens its companion. An error there must not change the reply about the lock.
@@ -55,4 +36,4 @@ local function signal(command, to)
 end
 
 local receivers = signal(publish, channel)
-return with_replicas(type(receivers) == 'table' and HELD_UNSIGNALLED or HELD + receivers)
+return type(receivers) == 'table' and HELD_UNSIGNALLED or HELD + receivers

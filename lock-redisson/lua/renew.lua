@@ -30,25 +30,6 @@ for i = 1, leases do
   end
 end
 
--- An optional last argument makes the script refuse a writable replica. It can also turn the reply into
--- {answer, number of replicas}, where -1 means that the server does not permit INFO.
-local check, replicas = ARGV[#ARGV], false
-if check == 'with replicas' or check == 'on master' then
-  local facts = redis.pcall('info', 'replication')
-  facts = type(facts) == 'string' and facts or ''
-  if string.find(facts, 'slave_read_only:0', 1, true) then
-    return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
-  end
-  replicas = check == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
-  -- A replica that has acknowledged nothing may still be copying or loading the data, and then cannot answer WAIT.
-  for _ in string.gmatch(replicas and facts or '', ',offset=0,') do
-    replicas = replicas - 1
-  end
-end
-local function with_replicas(answer)
-  return replicas and {answer, replicas} or answer
-end
-
 -- Each companion must outlast its lease by the retention. It gets a little more, which saves most renewals this write.
 local keep, extended = ttl + retention, false
 for i = 2, #KEYS, 2 do
@@ -60,13 +41,11 @@ for i = 2, #KEYS, 2 do
   end
 end
 
--- Never shortens an expiry. Always writes if replicas are counted, because they acknowledge only what was written.
+-- Never shortens an expiry. Always writes, because replicas acknowledge only what was written.
 local ttl_number = tonumber(ttl)
 for i = 1, #KEYS, 2 do
   local lock_key = KEYS[i]
   local left = redis.call('pttl', lock_key)
-  if left < ttl_number or replicas then
-    redis.call('pexpire', lock_key, left > ttl_number and string.format('%.0f', left) or ttl)
-  end
+  redis.call('pexpire', lock_key, left > ttl_number and string.format('%.0f', left) or ttl)
 end
-return with_replicas(HELD)
+return HELD
