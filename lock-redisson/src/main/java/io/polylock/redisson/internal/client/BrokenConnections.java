@@ -43,9 +43,15 @@ public final class BrokenConnections {
         Future<?> _ = forEach(free, this::isIdle, this::ping);
     }
 
-    /** Closes the idle connections, because the address of the master may lead new ones to another server. */
+    /** Closes the idle connections and those that only wait for a ping, because the address of the master may lead new ones to another server. */
     public Future<?> closeIdle() {
-        return close(free, this::isIdle);
+        return close(free, each -> isIdle(each) || awaitsPing(each));
+    }
+
+    private boolean awaitsPing(RedisConnection connection) {
+        return free.contains(connection)
+                && connection.getCurrentCommandData() instanceof CommandData<?, ?> data
+                && data.getCommand().getName().equals(RedisCommands.PING.getName());
     }
 
     /** Closes nothing. The future shows when the network thread of each connection has finished the tasks that it has now. */
