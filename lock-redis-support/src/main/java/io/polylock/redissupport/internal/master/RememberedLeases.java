@@ -173,11 +173,9 @@ public final class RememberedLeases {
         watchLater();
         long now = threads.clock().nanoTime();
         Map<Master, RememberedLease> oneOfEach = new HashMap<>();
-        for (Map.Entry<Key, RememberedLease> entry : leases.entrySet()) {
-            RememberedLease lease = entry.getValue();
-            if (lease.endNanos() - now <= 0) {
-                leases.remove(entry.getKey(), lease);
-            } else if (now - lease.answeredNanos() >= INTERVAL.toNanos()) {
+        leases.values().removeIf(lease -> lease.endNanos() - now <= 0);
+        for (RememberedLease lease : leases.values()) {
+            if (now - lease.answeredNanos() >= INTERVAL.toNanos()) {
                 oneOfEach.putIfAbsent(lease.master(), lease);
             }
         }
