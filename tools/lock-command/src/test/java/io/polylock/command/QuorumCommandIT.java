@@ -62,7 +62,7 @@ class QuorumCommandIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"status", "init"})
-    void warnsOfEachNodeWithSnapshots(String command) {
+    void acceptsNodesWithSnapshotsWithoutAWarning(String command) {
         try (RedisQuorum quorum = RedisQuorum.start(3)) {
             assertThat(run("init", quorum.url()).err()).isEmpty();
             quorum.servers().subList(0, 2).forEach(node -> node.ask("CONFIG", "SET", "save", "3600 1"));
@@ -70,9 +70,10 @@ class QuorumCommandIT {
             Output output = run(command, quorum.url());
 
             assertThat(output.code()).isEqualTo(CommandLine.ExitCode.OK);
-            assertThat(output.err().lines()).hasSize(2).allMatch(line -> line.contains("appendfsync always"));
+            assertThat(output.err()).isEmpty();
         }
     }
+
 
     private record Output(int code, String out, String err) {}
 

@@ -30,7 +30,7 @@ public final class ServerLink implements AutoCloseable {
     /** The scripts that were sent as text before, so that the server probably has them in its cache. */
     private final Set<Script> cached = ConcurrentHashMap.newKeySet();
 
-    /** @param name the address of the server, for messages */
+    /** The name is the address of the server, for messages. */
     public ServerLink(LeaseKeeper keeper, ReplicaAcknowledgement replicas, Arbiter arbiter, Supplier<String> name) {
         this.keeper = keeper;
         this.replicas = replicas;

@@ -75,7 +75,11 @@ public final class ScriptCalls {
                 LeaseStep.Other.VOTE);
     }
 
-    /** @param persistence {@code durable} if the server keeps each write, another word if not, and empty if that is unknown */
+    /**
+     * Reads the age of the server's data.
+     *
+     * @param persistence {@code durable} if the server keeps each write, another word if not, and empty if that is unknown
+     */
     public Script.Call memory(String persistence) {
         return QuorumScripts.READ_INCARNATION.on(
                 List.of(RedisKeys.INCARNATION, RedisKeys.PROCESS), List.of("", incarnationId(), persistence));

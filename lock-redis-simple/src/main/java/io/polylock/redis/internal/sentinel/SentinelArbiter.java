@@ -20,6 +20,8 @@ public final class SentinelArbiter implements Arbiter {
     private final BiFunction<Host, Deadline, String> info;
 
     /**
+     * Connects to nothing yet.
+     *
      * @param sentinels are closed with the arbiter
      * @param info returns the answer of a server to {@code INFO replication}
      */
