@@ -74,7 +74,6 @@ class QuorumCommandIT {
         }
     }
 
-
     private record Output(int code, String out, String err) {}
 
     private static Output run(String... arguments) {

@@ -66,10 +66,6 @@ public final class MasterAddress implements AutoCloseable {
         return new RoundTrip(this, Optional.of(anonymous), RoundTrip.Server.HIDDEN);
     }
 
-    public Masters masters() {
-        return masters;
-    }
-
     /** Records that a master does not answer WAIT. */
     public void waitRefused(Master master) {
         master.replicas().waitRefused();
