@@ -40,7 +40,7 @@ class ManyLeasesIT {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 30})
-    void renewsTenThousandLeasesWithFiveThreadsAndFewRequests(int ttlSeconds) throws InterruptedException {
+    void renewsTenThousandLeasesWithSevenThreadsAndFewRequests(int ttlSeconds) throws InterruptedException {
         Duration ttl = Duration.ofSeconds(ttlSeconds);
         try (RedisServer server = RedisServer.start()) {
             Observed backend = new Observed(new RedisLockBackendFactory().open(BackendUrl.parse(server.url())));
@@ -75,7 +75,9 @@ class ManyLeasesIT {
                 backend.smallestMargin.get() / 1_000_000,
                 most);
         assertThat(leases).allMatch(Lease::isHeld);
-        assertThat(most).as("the timer and the four threads for renewals").isEqualTo(5);
+        assertThat(most)
+                .as("the timer and four threads for renewals, and a timer and a thread that ask for the master")
+                .isBetween(5, 7);
         // renewal times are rounded to at most 20 steps per interval, and the last batch of a step may be incomplete
         long steps = 20 * ((System.nanoTime() - start) / (ttl.toNanos() / 3) + 1);
         assertThat(backend.requests.get()).isLessThanOrEqualTo(backend.renewals.get() / BATCH + steps);

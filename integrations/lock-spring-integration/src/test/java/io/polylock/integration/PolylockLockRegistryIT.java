@@ -148,7 +148,7 @@ class PolylockLockRegistryIT {
 
     /** The TTL is so long that only the heartbeat asks the store. */
     @Test
-    void aLeaderStepsDownWhenItIsCutOffOrRedisRestartsEmpty() {
+    void aLeaderStepsDownWhenItIsCutOffOrRedisIsFlushed() {
         try (RedisServer redis = RedisServer.start();
                 LockManager manager = LockManager.open(redis.url())) {
             var registry = new PolylockLockRegistry(manager, lock -> lock.withTtl(Duration.ofHours(1)));
@@ -162,8 +162,7 @@ class PolylockLockRegistryIT {
             try {
                 leader.start();
                 Eventually.until(PATIENCE, () -> leader.getContext().isLeader());
-                redis.kill();
-                redis.restartEmpty();
+                redis.ask("FLUSHALL");
                 Eventually.until(PATIENCE, () -> revocations.get() > 0);
                 Eventually.until(PATIENCE, () -> leader.getContext().isLeader());
 

@@ -43,8 +43,9 @@ record RedisRequestReader(Consumer<String> commands) implements RequestReader {
             "SUNSUBSCRIBE",
             "UNSUBSCRIBE");
 
-    /** The first keys of the scripts by which a quorum checks its nodes in the background. */
-    private static final Pattern NODE_CHECK = Pattern.compile("polylock\u0001(node|settings:.*)|.*polylock probe");
+    /** The first keys of the scripts by which a quorum checks its nodes, and a holder its master, in the background. */
+    private static final Pattern NODE_CHECK =
+            Pattern.compile("polylock\u0001(node.*|settings:.*)|polylock\u0003\\{\\w+}|.*polylock probe");
 
     private static final int FIRST_KEY = 3;
 

@@ -299,7 +299,8 @@ class ArchitectureTest {
                         "RedisOfApplication",
                         "RedissonOfApplication",
                         "RememberedMaster",
-                        "RunningQuery", // Hibernate has no method from a load to its query; without the fields a call is refused
+                        "RunningQuery", // Hibernate has no method from a load to its query; without the fields a call
+                        // is refused
                         "SharedCaches",
                         "SpringTransactions");
     }
