@@ -27,16 +27,10 @@ enum Fault {
         }
     },
 
-    /** The last one, because it also loses releases, which keeps some accounts of the load locked. */
-    FAILOVER {
-        @Override
-        void prepare(RedisLocks locks) {
-            locks.stopReplication();
-        }
-
+    DELETION {
         @Override
         void strike(RedisLocks locks, ServiceProcess holder, List<Long> accounts) {
-            locks.failOver();
+            accounts.forEach(locks::delete);
         }
     };
 
@@ -44,9 +38,6 @@ enum Fault {
     Duration ttl() {
         return Duration.ofMinutes(10);
     }
-
-    /** Runs before the holder gets its locks. */
-    void prepare(RedisLocks locks) {}
 
     /** Takes the locks from the holder. A suspended holder stays suspended. */
     abstract void strike(RedisLocks locks, ServiceProcess holder, List<Long> accounts);

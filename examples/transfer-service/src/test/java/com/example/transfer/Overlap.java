@@ -32,7 +32,6 @@ record Overlap(BankDatabase database, RedisLocks locks, Calls calls) {
         Transfer ofLate = oneCent(accounts.get(2), accounts.get(3));
         List<Long> held = accounts.subList(0, 4);
 
-        fault.prepare(locks);
         StoppedTransfer committing = StoppedTransfer.at(Breakpoint.COMMIT, holder, ofCommitting, calls);
         StoppedTransfer late = StoppedTransfer.at(Breakpoint.BEGIN, holder, ofLate, calls);
         long session = committing.session();

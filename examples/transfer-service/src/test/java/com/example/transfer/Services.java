@@ -33,7 +33,7 @@ final class Services implements AutoCloseable {
 
     /** Another process than the one that the fault hits. Its TTL is long, so that it cannot lose its locks too. */
     ServiceProcess sparedBy(Fault fault) {
-        return hitBy(fault == Fault.FLUSH ? Fault.FAILOVER : Fault.FLUSH);
+        return hitBy(fault == Fault.FLUSH ? Fault.DELETION : Fault.FLUSH);
     }
 
     @Override
