@@ -4,7 +4,7 @@ package io.polylock.redissupport.internal.master;
 import io.polylock.spi.Deadline;
 import java.util.function.Function;
 
-/** Asks whoever decides a failover, because a master cannot tell a replica that has died from one that has replaced it. Thread-safe. */
+/** Confirms a master from outside, because a master cannot tell a replica that has died from one that has replaced it. Thread-safe. */
 public interface Arbiter extends AutoCloseable {
 
     /** For a client that cannot ask. */
@@ -21,7 +21,7 @@ public interface Arbiter extends AutoCloseable {
     default void close() {}
 
     /**
-     * The arbiter for a single address. Whoever runs a failover moves that address, so a new connection shows the master.
+     * The arbiter for a single address. A failover moves that address, so a new connection shows the master.
      *
      * @param info returns the answer to {@code INFO replication} on a new connection
      */
