@@ -13,6 +13,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.logging.Logger;
@@ -41,6 +43,7 @@ final class TroubledJvm {
         switch (arguments[0]) {
             case "waiting calls" -> program.startTooManyCalls();
             case "full heap" -> program.fillTheHeap();
+            case "first loss" -> program.loseALease();
             default -> program.blockTheLog();
         }
         program.awaitRenewals(program.hold("afterwards", TTL));
@@ -88,6 +91,15 @@ final class TroubledJvm {
                 failures++;
             }
         }
+    }
+
+    private void loseALease() throws InterruptedException {
+        CountDownLatch told = new CountDownLatch(1);
+        Lease lease = locks.lock("expiring").withoutRenewal().withTtl(TTL).acquire(PATIENCE);
+        lease.onLost(_ -> told.countDown());
+        Thread.sleep(TTL.dividedBy(2));
+        System.out.println("held");
+        System.out.println(told.await(1, TimeUnit.MINUTES) ? "told" : "not told");
     }
 
     private void blockTheLog() throws InterruptedException {

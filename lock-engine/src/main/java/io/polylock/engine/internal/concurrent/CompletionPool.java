@@ -69,6 +69,7 @@ public final class CompletionPool implements Executor {
     private final AtomicInteger unfinished = new AtomicInteger();
     private final AtomicInteger spareThreads = new AtomicInteger();
     private final AtomicBoolean isVirtualThreadStarting = new AtomicBoolean();
+    private final AtomicBoolean isPrepared = new AtomicBoolean();
     private final AtomicBoolean checkPlanned = new AtomicBoolean();
 
     public CompletionPool(Job job, LockClock clock, SafeTimer timer, VirtualCallers callers, int threads) {
@@ -82,6 +83,13 @@ public final class CompletionPool implements Executor {
         this.sparePool = workers.lane(job.threadName + "-spare", job.mostSpareThreads);
         this.starter = workers.lane(job.threadName + "-starter", 1);
         this.virtualThreads = workers.virtualLane(job.threadName + "-virtual");
+    }
+
+    /** Runs an empty task once. A lambda whose first use meets a full heap may fail for as long as the JVM runs. */
+    public void prepare() {
+        if (!isPrepared.get() && !isPrepared.getAndSet(true)) {
+            execute(() -> {});
+        }
     }
 
     @Override

@@ -47,7 +47,7 @@ public record EngineContext(
         WarningLog warnings,
         UndoQueue undoQueue,
         Executor subscriptionPool,
-        Executor callbackPool,
+        CompletionPool callbackPool,
         CompletionPool futureCompleter,
         FutureCompleter finisher,
         VirtualCallers virtualCallers,

@@ -31,6 +31,9 @@ public final class EventPublisher {
     /** Publishes nothing. For inner steps of a call, which the application did not ask for. */
     public static final EventPublisher NONE = new EventPublisher(List.of(), () -> {});
 
+    /** Linked now, because the first loss may meet a full heap. */
+    private static final BiConsumer<LockListener, LockEvent.Lost> LOST = LockListener::lost;
+
     private final List<ListenerDispatcher> dispatchers;
     private final Runnable closeThreads;
 
@@ -99,7 +102,7 @@ public final class EventPublisher {
     public void lost(LockName name, LossCause cause, long heldNanos, long leaseId) {
         if (isObserved()) {
             Duration held = Duration.ofNanos(heldNanos);
-            publish(LockListener::lost, new LockEvent.Lost(name.value(), cause, held, leaseId));
+            publish(LOST, new LockEvent.Lost(name.value(), cause, held, leaseId));
         }
     }
 

@@ -130,6 +130,17 @@ public final class ActiveLease {
         return state.phase() == Phase.ENDED;
     }
 
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof ActiveLease lease && lease.id == id;
+    }
+
+    /** Cheaper than the identity hash, whose first use calls the JVM. */
+    @Override
+    public int hashCode() {
+        return Long.hashCode(id);
+    }
+
     /** Identifies the lease in events. */
     public long id() {
         return id;
@@ -353,6 +364,7 @@ public final class ActiveLease {
 
     /** Registers a loss action. If the lease is lost already, the action starts at once. */
     void onLost(Consumer<? super LossCause> action) {
+        context.callbackPool().prepare();
         state.addLossAction(action).ifPresent(cause -> startLossAction(action, cause));
     }
 

@@ -196,10 +196,10 @@ public final class LeaseState {
         return Optional.empty();
     }
 
+    /** Has no lambda, because one whose first use meets a full heap may fail for as long as the JVM runs. */
     Optional<Loss> loseIfExpired() {
-        return phase() != Phase.HELD || lasts()
-                ? Optional.empty()
-                : time().causeIfExpired().flatMap(this::lose);
+        Optional<LossCause> cause = phase() != Phase.HELD || lasts() ? Optional.empty() : time().causeIfExpired();
+        return cause.isPresent() ? lose(cause.get()) : Optional.empty();
     }
 
     private Snapshot ended(Snapshot held, Phase phase, Optional<LossCause> cause) {
