@@ -4,9 +4,9 @@ package io.polylock.internal;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 
 /** The clocks, timers and threads of the JVM. Thread-safe. */
 public final class SystemClock implements LockClock {
@@ -22,12 +22,13 @@ public final class SystemClock implements LockClock {
 
     @Override
     public long epochMicros() {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+        Instant now = Instant.now();
+        return now.getEpochSecond() * 1_000_000 + now.getNano() / 1_000;
     }
 
     @Override
     public Pause newPause() {
-        return new SemaphorePause();
+        return new ParkingPause();
     }
 
     @Override
@@ -35,26 +36,45 @@ public final class SystemClock implements LockClock {
         return EngineProvider.find().newWorkers(name);
     }
 
-    private static final class SemaphorePause implements Pause {
+    private static final class ParkingPause implements Pause {
 
-        private final Semaphore wakeUps = new Semaphore(0);
+        private final AtomicBoolean isWoken = new AtomicBoolean();
+        private volatile Optional<Thread> waiter = Optional.empty();
 
         @Override
         public void await(Duration longest) throws InterruptedException {
-            long nanos = Math.max(0, Checks.saturatedNanos(longest));
-            if (nanos == Long.MAX_VALUE) {
-                wakeUps.acquire(); // A timeout of centuries would still cost a virtual thread a timer.
-            } else if (!wakeUps.tryAcquire(nanos, TimeUnit.NANOSECONDS)) {
-                return;
+            long nanos = Checks.saturatedNanos(longest);
+            waiter = Optional.of(Thread.currentThread());
+            try {
+                if (nanos == Long.MAX_VALUE) {
+                    while (!takeWakeUp()) {
+                        LockSupport.park(this); // A timeout of centuries would still cost a virtual thread a timer.
+                    }
+                    return;
+                }
+                long start = System.nanoTime();
+                for (long left = nanos; !takeWakeUp() && left > 0; left = nanos - (System.nanoTime() - start)) {
+                    LockSupport.parkNanos(this, left);
+                }
+            } finally {
+                waiter = Optional.empty();
             }
-            wakeUps.drainPermits();
+        }
+
+        private boolean takeWakeUp() throws InterruptedException {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            return isWoken.get() && isWoken.getAndSet(false);
         }
 
         @Override
         public void wake() {
-            // Keeps one permit at most, because a semaphore throws an Error beyond 2^31 permits.
-            wakeUps.drainPermits();
-            wakeUps.release();
+            isWoken.set(true);
+            Optional<Thread> thread = waiter;
+            if (thread.isPresent()) {
+                LockSupport.unpark(thread.get());
+            }
         }
     }
 }

@@ -36,9 +36,9 @@ public sealed interface BackendFeature
      * @return the implementation; empty if the list has none
      */
     static <F extends BackendFeature> Optional<F> find(List<? extends BackendFeature> features, Class<F> type) {
-        for (BackendFeature feature : features) {
-            if (type.isInstance(feature)) {
-                return Optional.of(type.cast(feature));
+        for (int i = 0; i < features.size(); i++) {
+            if (type.isInstance(features.get(i))) {
+                return Optional.of(type.cast(features.get(i)));
             }
         }
         return Optional.empty();

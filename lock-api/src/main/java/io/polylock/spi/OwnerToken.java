@@ -17,7 +17,9 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class OwnerToken {
 
     private static final int BYTES = 16;
-    private static final byte[] SECRET = new byte[2 * BYTES];
+    /** With three numbers it fits into one block of SHA-256. */
+    private static final byte[] SECRET = new byte[24];
+
     private static final AtomicLong LAST_NUMBER = new AtomicLong();
 
     // The values have classes of the JDK, so that a thread keeps no undeployed application in memory.

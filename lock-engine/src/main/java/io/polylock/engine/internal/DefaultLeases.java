@@ -7,23 +7,22 @@ import io.polylock.Leases;
 import io.polylock.engine.internal.call.SeveralLocks;
 import io.polylock.engine.internal.lease.LeaseHandle;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** The result of {@code acquireAll}. Thread-safe. */
 public final class DefaultLeases implements Leases {
 
     private final SeveralLocks severalLocks;
     private final List<LeaseHandle> leases;
-    private final Map<String, Lease> byName;
+    private final List<String> names;
 
-    DefaultLeases(SeveralLocks severalLocks, List<LeaseHandle> leases) {
+    /** The leases are in the order of the sorted names. */
+    DefaultLeases(SeveralLocks severalLocks, Collection<String> names, List<LeaseHandle> leases) {
         this.severalLocks = severalLocks;
         this.leases = List.copyOf(leases);
-        this.byName = leases.stream().collect(Collectors.toMap(Lease::lockName, lease -> lease));
+        this.names = List.copyOf(names);
     }
 
     @Override
@@ -33,9 +32,12 @@ public final class DefaultLeases implements Leases {
 
     @Override
     public Lease lease(String lockName) {
-        return Optional.ofNullable(byName.get(lockName))
-                .orElseThrow(() -> new IllegalArgumentException(
-                        "lock '" + lockName + "' is not one of the locks that were acquired together: " + this));
+        int position = Collections.binarySearch(names, lockName);
+        if (position < 0) {
+            throw new IllegalArgumentException(
+                    "lock '" + lockName + "' is not one of the locks that were acquired together: " + this);
+        }
+        return leases.get(position);
     }
 
     @Override

@@ -51,7 +51,8 @@ public class DefaultLockManager implements LockManager {
         SortedMap<String, LockOptions> locks = new TreeMap<>();
         names.forEach(
                 name -> locks.put(name, newLock(name).configuredBy(options).options()));
-        return new DefaultLeases(engine.severalLocks(), engine.severalLocks().acquire(locks, wait));
+        return new DefaultLeases(
+                engine.severalLocks(), locks.keySet(), engine.severalLocks().acquire(locks, wait));
     }
 
     @Override

@@ -24,6 +24,7 @@ import io.polylock.engine.internal.lifecycle.LeaseReleaser;
 import io.polylock.engine.internal.lifecycle.ManagerLifecycle;
 import io.polylock.engine.internal.queue.WaitQueues;
 import io.polylock.engine.internal.support.SafeLog;
+import io.polylock.engine.internal.support.Stripes;
 import io.polylock.internal.Checks;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.Holder;
@@ -47,7 +48,7 @@ public final class Engine {
     private final EngineContext context;
     private final ManagerLifecycle lifecycle;
     private final FirstConnection firstConnection;
-    private final WaitQueues waitQueues;
+    private final Stripes<WaitQueues> waitQueues;
     private final RenewalScheduler renewals;
     private final LeaseReleaser releaser;
     private final Calls calls;
@@ -58,7 +59,8 @@ public final class Engine {
         context = EngineContext.of(backend, options, settings);
         lifecycle = new ManagerLifecycle(context.clock(), options.maxWaitingCalls());
         firstConnection = new FirstConnection(context, options.connectWithin());
-        waitQueues = new WaitQueues(context.clock(), context.timer(), settings, context.overtime());
+        waitQueues =
+                new Stripes<>(() -> new WaitQueues(context.clock(), context.timer(), settings, context.overtime()));
         renewals = new RenewalScheduler(context);
         LeaseFactory leaseFactory = new LeaseFactory(context, lifecycle, waitQueues, renewals);
         releaser = new LeaseReleaser(context, lifecycle, waitQueues, leaseFactory);

@@ -31,6 +31,9 @@ public final class BatchedRequest<C, R> {
     private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
     private final CompletableFuture<Supplier<R>> result = new CompletableFuture<>();
 
+    /** The size on the connection. The queue sets it before it adds the request. */
+    int bytes;
+
     private enum State {
         WAITING,
         WRITTEN,

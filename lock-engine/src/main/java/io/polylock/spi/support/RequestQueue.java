@@ -205,6 +205,7 @@ public final class RequestQueue<C, R> {
         List<BatchedRequest<C, R>> requests = contents.stream()
                 .map(content -> new BatchedRequest<C, R>(content, deadline, pool))
                 .toList();
+        requests.forEach(request -> request.bytes = bytes.applyAsInt(request.content()));
         Queue<BatchedRequest<C, R>> unsent = new ArrayDeque<>(requests);
         while (!unsent.isEmpty()) {
             run(takeBatch(unsent.iterator(), requests.size()));
@@ -237,6 +238,7 @@ public final class RequestQueue<C, R> {
         if (request.isDone() || request.isWritten()) {
             return;
         }
+        request.bytes = bytes.applyAsInt(request.content());
         if (offer(request)) {
             startSenderIfNeeded();
         } else {
@@ -343,7 +345,7 @@ public final class RequestQueue<C, R> {
             queue.remove();
             if (!next.isDone()) {
                 taken.add(next);
-                takenBytes += bytes.applyAsInt(next.content());
+                takenBytes += next.bytes;
             }
         }
         return taken;

@@ -10,12 +10,12 @@ import io.polylock.spi.ReleaseSignals.Subscription;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -30,7 +30,9 @@ import java.util.function.Predicate;
 public final class SignalListeners {
 
     private final RecentValues<Duration> leftToOthers = new RecentValues<>();
-    private final Map<String, WatchedLock> locks = new HashMap<>();
+
+    /** Changed inside the monitor. A request for a lock without subscribers does not enter it. */
+    private final Map<String, WatchedLock> locks = new ConcurrentHashMap<>();
 
     /** Signals are numbered across all locks, so that a late answer does not count for a subscription that began after its request. */
     private long signals;
@@ -159,7 +161,7 @@ public final class SignalListeners {
     }
 
     /** Returns true if a lock has a subscription, which means that a call of this client waits for it. */
-    public synchronized boolean isWatched(LockName name) {
+    public boolean isWatched(LockName name) {
         return locks.containsKey(name.value());
     }
 
@@ -169,9 +171,14 @@ public final class SignalListeners {
     }
 
     /** Returns the signals of a lock before a request for it is sent; empty if the lock has no subscription. */
-    public synchronized Optional<SignalMark> mark(String lock) {
-        return Optional.ofNullable(locks.get(lock))
-                .map(watched -> new SignalMark(watched.lastSignal, watched.isPending()));
+    public Optional<SignalMark> mark(String lock) {
+        return locks.isEmpty()
+                ? Optional.empty()
+                : Optional.ofNullable(locks.get(lock)).map(this::markOf);
+    }
+
+    private synchronized SignalMark markOf(WatchedLock watched) {
+        return new SignalMark(watched.lastSignal, watched.isPending());
     }
 
     /** Reports the answer to a request. The signals before its mark are no longer pending. */

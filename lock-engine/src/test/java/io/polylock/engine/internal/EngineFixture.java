@@ -21,6 +21,7 @@ import io.polylock.engine.internal.lifecycle.LeaseFactory;
 import io.polylock.engine.internal.lifecycle.LeaseReleaser;
 import io.polylock.engine.internal.lifecycle.ManagerLifecycle;
 import io.polylock.engine.internal.queue.WaitQueues;
+import io.polylock.engine.internal.support.Stripes;
 import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.memory.VirtualClock;
@@ -147,8 +148,8 @@ public final class EngineFixture implements AutoCloseable {
     /** Returns a lease that the store does not know, in an engine that has no other leases. */
     public static ActiveLease lease(EngineContext engineContext) {
         ManagerLifecycle managerLifecycle = new ManagerLifecycle(engineContext.clock(), Integer.MAX_VALUE);
-        WaitQueues waitQueues = new WaitQueues(
-                engineContext.clock(), engineContext.timer(), EngineSettings.DEFAULTS, Overtime.of(TIMEOUT));
+        Stripes<WaitQueues> waitQueues = new Stripes<>(() -> new WaitQueues(
+                engineContext.clock(), engineContext.timer(), EngineSettings.DEFAULTS, Overtime.of(TIMEOUT)));
         RenewalScheduler renewals = new RenewalScheduler(engineContext);
         LeaseFactory leaseFactory = new LeaseFactory(engineContext, managerLifecycle, waitQueues, renewals);
         return new ActiveLease(

@@ -7,6 +7,7 @@ import io.polylock.engine.internal.lease.ActiveLease;
 import io.polylock.engine.internal.lease.LeaseHandle;
 import io.polylock.engine.internal.lease.RenewalScheduler;
 import io.polylock.engine.internal.queue.WaitQueues;
+import io.polylock.engine.internal.support.Stripes;
 import io.polylock.engine.internal.undo.UndoQueue;
 import io.polylock.spi.OwnerToken;
 import java.lang.reflect.Field;
@@ -31,7 +32,8 @@ public final class EngineInternals {
     }
 
     public static int queues(LockManager manager) {
-        return ((WaitQueues) read(QUEUES, read(ENGINE, manager))).size();
+        return ((Stripes<?>) read(QUEUES, read(ENGINE, manager)))
+                .all().stream().mapToInt(queues -> ((WaitQueues) queues).size()).sum();
     }
 
     /** Returns the number of batches of renewals. Each keeps its timer until it is due. */

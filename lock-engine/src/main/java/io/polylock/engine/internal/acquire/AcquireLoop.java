@@ -48,7 +48,7 @@ public final class AcquireLoop implements AcquireSteps {
     public AcquireLoop(CallContext calls, RequestSender sender, EventPublisher events, Waiter waiter) {
         this.calls = calls;
         this.context = calls.engine();
-        this.waitQueues = calls.waitQueues();
+        this.waitQueues = calls.waitQueues(waiter.name());
         this.sender = sender;
         this.events = events;
         this.waiter = waiter;

@@ -217,7 +217,7 @@ public final class AsyncAcquire {
 
     private void join() {
         calls.firstConnection().callStarted();
-        calls.lifecycle().callStarted(this, this::failClosed);
+        calls.lifecycle().callStarted(waiter, this::failClosed);
         var _ = caller.future.handle((_, _) -> {
             if (!hasWaitEnded.get()) {
                 context.virtualCallers().execute(this::endWait);
@@ -286,7 +286,9 @@ public final class AsyncAcquire {
         try {
             switch (steps.runUntilPause()) {
                 case Progress.Pending(var answer) -> {
-                    var _ = answer.whenComplete((_, _) -> caller.lane.steps().execute(() -> run(runEnded)));
+                    // The steps do not block, so the thread of the answer continues them, which saves a thread switch.
+                    var _ = answer.whenComplete(
+                            (_, _) -> context.virtualCallers().execute(() -> run(runEnded)));
                     return;
                 }
                 case Progress.Done(var lease) -> succeed(lease);
@@ -398,7 +400,7 @@ public final class AsyncAcquire {
 
     private void partFinished() {
         if (unfinishedParts.decrementAndGet() == 0) {
-            calls.lifecycle().callEnded(this);
+            calls.lifecycle().callEnded(waiter);
             finished.complete(null);
         }
     }

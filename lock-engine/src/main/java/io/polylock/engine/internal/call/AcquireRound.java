@@ -57,7 +57,7 @@ final class AcquireRound {
         EngineContext context = calls.engine();
         List<Slot> possible = locks.stream()
                 .map(lock -> slot(lock, context))
-                .takeWhile(slot -> calls.waitQueues().isUnused(slot.storedName()))
+                .takeWhile(slot -> calls.waitQueues(slot.storedName()).isUnused(slot.storedName()))
                 .toList();
         calls.lifecycle().requireOpen();
         AcquireRound round =

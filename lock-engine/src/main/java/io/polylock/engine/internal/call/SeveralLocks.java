@@ -10,6 +10,7 @@ import io.polylock.engine.internal.support.Futures;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -28,6 +29,10 @@ public final class SeveralLocks {
 
     /** Acquires all locks, or none of them. Returns the leases in the order of the locks. */
     public List<LeaseHandle> acquire(SortedMap<String, LockOptions> locks, Duration wait) throws InterruptedException {
+        if (locks.size() == 1) {
+            Map.Entry<String, LockOptions> only = locks.firstEntry();
+            return List.of(oneLock.acquire(new LockName(only.getKey()), only.getValue(), wait));
+        }
         locks.forEach((name, options) -> oneLock.check(new LockName(name), options, wait));
         List<AcquireRound.Lock> inOrder = locks.entrySet().stream()
                 .map(lock -> new AcquireRound.Lock(new LockName(lock.getKey()), lock.getValue()))

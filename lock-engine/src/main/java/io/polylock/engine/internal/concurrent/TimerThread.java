@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
  * ends its thread and leaves its tasks behind. Thread-safe; tasks run outside the monitor.
  *
  * <p>Most tasks are cancelled before they are due. So the thread is woken only for a task that is due before its planned wake-up,
- * and never by a cancellation.
+ * and never by a cancellation. It sorts only the tasks that are left when it wakes up.
  */
 final class TimerThread {
 
@@ -31,6 +31,10 @@ final class TimerThread {
 
     @GuardedBy("this")
     private final TreeSet<DueTask> tasks = new TreeSet<>();
+
+    /** The ring of this task has those that were added since the last wake-up. */
+    @GuardedBy("this")
+    private final DueTask unsorted = new DueTask(0, 0, () -> {});
 
     @GuardedBy("this")
     private Optional<Thread> thread = Optional.empty();
@@ -64,9 +68,9 @@ final class TimerThread {
                 started.get().start();
                 thread = started;
             }
-            tasks.add(task);
-            if (task.dueNanos() - plannedWakeUpNanos < 0) {
-                plannedWakeUpNanos = task.dueNanos();
+            task.joinRingOf(unsorted);
+            if (task.dueNanos - plannedWakeUpNanos < 0) {
+                plannedWakeUpNanos = task.dueNanos;
                 LockSupport.unpark(thread.get());
             }
         }
@@ -75,12 +79,15 @@ final class TimerThread {
 
     synchronized void close() {
         closed = true;
+        unsorted.leaveRing();
         tasks.clear();
         thread.ifPresent(LockSupport::unpark);
     }
 
     private synchronized void cancel(DueTask task) {
-        tasks.remove(task);
+        if (!task.leaveRing()) {
+            tasks.remove(task);
+        }
     }
 
     private void serve() {
@@ -88,6 +95,7 @@ final class TimerThread {
             long pause;
             Optional<DueTask> due;
             synchronized (this) {
+                unsorted.moveOthersTo(tasks);
                 long now = clock.nanoTime();
                 if (tasks.isEmpty()) {
                     pause = IDLE_NANOS - (now - lastUseNanos);
@@ -97,13 +105,13 @@ final class TimerThread {
                     }
                 } else {
                     lastUseNanos = now;
-                    pause = Math.min(IDLE_NANOS, tasks.first().dueNanos() - now);
+                    pause = Math.min(IDLE_NANOS, tasks.first().dueNanos - now);
                 }
                 plannedWakeUpNanos = now + pause;
                 due = DueTask.takeFrom(tasks, now);
             }
             if (due.isPresent()) {
-                SafeTimer.runSafely(due.get().action());
+                SafeTimer.runSafely(due.get().action);
             } else if (!Thread.interrupted()) {
                 LockSupport.parkNanos(pause);
             }

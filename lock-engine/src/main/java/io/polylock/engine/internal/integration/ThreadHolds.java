@@ -71,7 +71,7 @@ public final class ThreadHolds {
         ofThread.put(key, offer);
         return () -> {
             ofThread.remove(key);
-            if (Map.of().equals(offers.get())) {
+            if (ofThread.isEmpty() && Map.of().equals(offers.get())) {
                 offers.remove();
             }
         };

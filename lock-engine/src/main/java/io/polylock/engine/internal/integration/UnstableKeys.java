@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.Spliterator;
+import java.util.UUID;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -44,6 +45,9 @@ public final class UnstableKeys {
     /** These dates have no instant that a time zone could move. */
     private static final Set<String> LOCAL_DATES = Set.of("java.sql.Date", "java.sql.Time");
 
+    /** The usual keys, which have no parts and need no reflection. */
+    private static final Set<Class<?>> PLAIN_VALUES = Set.of(String.class, Long.class, Integer.class, UUID.class);
+
     private UnstableKeys() {}
 
     /**
@@ -52,9 +56,10 @@ public final class UnstableKeys {
      * @param classes tells a class name from other text before an at sign, as in a mail address
      */
     public static Optional<String> inText(Object value, String text, ClassLoader classes) {
-        return inTextOf(value.getClass())
-                .or(() -> inPartsOf(value, text))
-                .or(() -> text.length() <= LONGEST_NAME ? inCharacters(text, classes) : Optional.empty());
+        Optional<String> inValue = PLAIN_VALUES.contains(value.getClass())
+                ? Optional.empty()
+                : inTextOf(value.getClass()).or(() -> inPartsOf(value, text));
+        return inValue.or(() -> text.length() <= LONGEST_NAME ? inCharacters(text, classes) : Optional.empty());
     }
 
     /** Returns why the text of each object of exactly this class is unstable. */
@@ -131,7 +136,8 @@ public final class UnstableKeys {
         return identity.map(start -> identityHash(start + "..."))
                 .or(() -> Optional.of("contains the name of a generated class, which can differ between processes:"
                                 + " use a fixed text")
-                        .filter(_ -> GENERATED_CLASS.matcher(text).find()));
+                        .filter(_ -> text.contains("$")
+                                && GENERATED_CLASS.matcher(text).find()));
     }
 
     private static boolean endsWithClassName(String text, ClassLoader classes) {

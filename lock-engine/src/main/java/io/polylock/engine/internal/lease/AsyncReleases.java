@@ -66,7 +66,7 @@ final class AsyncReleases {
         });
         limiter.accept(() -> {
             started.set(true);
-            return Futures.started(release)
+            return Futures.orFailed(release)
                     .handle((answer, failure) -> outcome.complete(failure == null ? answer : ReleaseOutcome.UNKNOWN));
         });
         return outcome;

@@ -114,11 +114,16 @@ record LeaseTime(
     }
 
     private long remainingMaxHoldNanos(long now) {
-        return options.maxHold().map(Checks::saturatedNanos).orElse(Long.MAX_VALUE) - (now - maxHoldStartNanos);
+        Optional<Duration> maxHold = options.maxHold();
+        return (maxHold.isPresent() ? Checks.saturatedNanos(maxHold.get()) : Long.MAX_VALUE)
+                - (now - maxHoldStartNanos);
     }
 
     /** The time until the lock may be released in the store; zero if it may be released now. */
     Duration remainingMinHold() {
+        if (options.minHold().isZero()) {
+            return Duration.ZERO;
+        }
         return Duration.ofNanos(Math.max(0, options.minHold().toNanos() - (clock.nanoTime() - minHoldStartNanos)));
     }
 

@@ -49,7 +49,7 @@ final class StoreRelease {
 
     /** Another release may have ended while this one waited for the permit, so the outcome is checked again. */
     private CompletableFuture<ReleaseOutcome> sendWithPermit() {
-        return Futures.started(() -> unlessOutcomeIsKnown(this::send))
+        return Futures.orFailed(() -> unlessOutcomeIsKnown(this::send))
                 .whenComplete((_, _) -> lease.requestPermit().giveBack());
     }
 
@@ -67,11 +67,11 @@ final class StoreRelease {
         // answer "not held" for a valid lease is then no proof of a loss.
         boolean mayBeSecondAnswer =
                 isValid && context.feature(ResendingClient.class).isPresent();
-        return Futures.started(() ->
+        return Futures.orFailed(() ->
                         Interrupts.defer(() -> releaser.release(lease, sender)).orElseThrow())
                 .handle((found, failure) -> {
                     if (failure != null) {
-                        return failed(failure);
+                        return failed(Futures.withoutWrapper(failure));
                     }
                     if (found != Ownership.HELD && mayBeSecondAnswer) {
                         return lease.releaseState().unanswered().orElse(ReleaseOutcome.UNKNOWN);

@@ -17,6 +17,7 @@ import io.polylock.engine.internal.queue.WaitQueues;
 import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.engine.internal.support.Futures;
 import io.polylock.engine.internal.support.SafeLog;
+import io.polylock.engine.internal.support.Stripes;
 import io.polylock.internal.DurationText;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -30,11 +31,14 @@ public final class LeaseFactory {
 
     private final EngineContext context;
     private final ManagerLifecycle lifecycle;
-    private final WaitQueues waitQueues;
+    private final Stripes<WaitQueues> waitQueues;
     private final RenewalScheduler renewals;
 
     public LeaseFactory(
-            EngineContext context, ManagerLifecycle lifecycle, WaitQueues waitQueues, RenewalScheduler renewals) {
+            EngineContext context,
+            ManagerLifecycle lifecycle,
+            Stripes<WaitQueues> waitQueues,
+            RenewalScheduler renewals) {
         this.context = context;
         this.lifecycle = lifecycle;
         this.waitQueues = waitQueues;
@@ -71,7 +75,7 @@ public final class LeaseFactory {
             var _ = releaseOrUndo(sender, slot, request);
             throw ManagerLifecycle.closedException();
         }
-        waitQueues.leaseStarted(lease);
+        waitQueues.of(request.name()).leaseStarted(lease);
         LeaseHandle handle = LeaseHandle.of(lease);
         OptionalLong callStart = OptionalLong.empty();
         try {

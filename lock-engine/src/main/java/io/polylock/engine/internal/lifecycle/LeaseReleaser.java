@@ -14,6 +14,7 @@ import io.polylock.engine.internal.queue.WaitQueues;
 import io.polylock.engine.internal.queue.Waiter;
 import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.engine.internal.support.SafeLog;
+import io.polylock.engine.internal.support.Stripes;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockRequest;
@@ -39,16 +40,21 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class LeaseReleaser implements ActiveLease.Releaser {
 
+    private static final Optional<ReleaseOutcome> RELEASED = Optional.of(ReleaseOutcome.RELEASED);
+
     private final EngineContext context;
     private final ManagerLifecycle lifecycle;
-    private final WaitQueues waitQueues;
+    private final Stripes<WaitQueues> waitQueues;
     private final LeaseFactory leaseFactory;
     private final Optional<Handover> handover;
     private final SignalFollowUp signalFollowUp;
     private final PostponedReleases postponedReleases;
 
     public LeaseReleaser(
-            EngineContext context, ManagerLifecycle lifecycle, WaitQueues waitQueues, LeaseFactory leaseFactory) {
+            EngineContext context,
+            ManagerLifecycle lifecycle,
+            Stripes<WaitQueues> waitQueues,
+            LeaseFactory leaseFactory) {
         this.context = context;
         this.lifecycle = lifecycle;
         this.waitQueues = waitQueues;
@@ -60,8 +66,9 @@ public final class LeaseReleaser implements ActiveLease.Releaser {
 
     @Override
     public CompletableFuture<Ownership> release(ActiveLease lease, RequestSender sender) {
-        Optional<Waiter> nextWaiter =
-                handover.isPresent() && lease.canBeHandedOver() ? waitQueues.startHandover(lease) : Optional.empty();
+        Optional<Waiter> nextWaiter = handover.isPresent() && lease.canBeHandedOver()
+                ? queuesOf(lease).startHandover(lease)
+                : Optional.empty();
         return nextWaiter.isPresent()
                 ? sender.call(lease.slot(), () -> handOver(handover.get(), lease, nextWaiter.get()))
                 : sender.release(lease.slot(), lease.request().withAnswerWithin(context.answerWithin()));
@@ -81,11 +88,14 @@ public final class LeaseReleaser implements ActiveLease.Releaser {
     @Override
     public void leaseEnded(ActiveLease lease) {
         // Comes first, because a closing manager may end as soon as it has no lease.
-        Optional<Duration> leftToOthers = lease.releaseState().outcome().equals(Optional.of(ReleaseOutcome.RELEASED))
-                ? followUp(lease)
-                : Optional.empty();
+        Optional<Duration> leftToOthers =
+                lease.releaseState().outcome().equals(RELEASED) ? followUp(lease) : Optional.empty();
         lifecycle.leaseEnded(lease);
-        waitQueues.leaseEnded(lease, leftToOthers);
+        queuesOf(lease).leaseEnded(lease, leftToOthers);
+    }
+
+    private WaitQueues queuesOf(ActiveLease lease) {
+        return waitQueues.of(lease.request().name());
     }
 
     /** The end of a group of readers needs none, because the store signals it to all waiting managers. */
@@ -97,7 +107,7 @@ public final class LeaseReleaser implements ActiveLease.Releaser {
 
     /** Passes on the signals that other managers still need from this one. */
     public void close() {
-        waitQueues.removeEmptyQueues();
+        waitQueues.all().forEach(WaitQueues::removeEmptyQueues);
         signalFollowUp.close();
     }
 
@@ -111,7 +121,7 @@ public final class LeaseReleaser implements ActiveLease.Releaser {
         try {
             acquisition = store.handOver(lease.request().owner(), request);
         } catch (RuntimeException | Error e) {
-            waitQueues.cancelHandover(nextWaiter);
+            waitQueues.of(nextWaiter.name()).cancelHandover(nextWaiter);
             if (context.store().mayHaveBeenApplied(e)) {
                 context.undoQueue().addHandover(lease.slot(), lease.request(), request);
             }
@@ -125,7 +135,7 @@ public final class LeaseReleaser implements ActiveLease.Releaser {
                 yield Ownership.HELD;
             }
             case Acquisition.Contended(var freeIn) -> {
-                waitQueues.cancelHandover(nextWaiter);
+                waitQueues.of(nextWaiter.name()).cancelHandover(nextWaiter);
                 yield freeIn.isPresent() ? Ownership.OTHER_OWNER : Ownership.ABSENT;
             }
         };
@@ -140,13 +150,13 @@ public final class LeaseReleaser implements ActiveLease.Releaser {
         try {
             result = leaseFactory.create(grant, nextWaiter.options(), attemptContext, this, context.blockingSender());
         } catch (RuntimeException | Error e) {
-            waitQueues.cancelHandover(nextWaiter);
+            waitQueues.of(nextWaiter.name()).cancelHandover(nextWaiter);
             SafeLog.log(Level.DEBUG, "lock '" + nextWaiter.name() + "' was handed over but could not be used", e);
             return;
         }
         if (!(result instanceof AttemptResult.Acquired acquired)) {
-            waitQueues.cancelHandover(nextWaiter);
-        } else if (!waitQueues.completeHandover(nextWaiter, acquired.lease())) {
+            waitQueues.of(nextWaiter.name()).cancelHandover(nextWaiter);
+        } else if (!waitQueues.of(nextWaiter.name()).completeHandover(nextWaiter, acquired.lease())) {
             // The releasing thread must not wait for a second request.
             var _ = acquired.lease().startReleaseOfUnused();
         }

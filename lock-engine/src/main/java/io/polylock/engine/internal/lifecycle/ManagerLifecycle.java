@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.engine.internal.lifecycle;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.engine.internal.lease.ActiveLease;
+import io.polylock.engine.internal.queue.Waiter;
+import io.polylock.engine.internal.support.Stripes;
 import io.polylock.internal.Checks;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,6 +21,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Tracks the open leases and the running calls of a manager, so that {@code close()} can wait for them. Thread-safe.
@@ -33,22 +39,25 @@ public final class ManagerLifecycle {
     private final int maxCalls;
     private final LockClock.Pause closerPause;
 
-    @GuardedBy("this")
-    private final Set<ActiveLease> leases = new LinkedHashSet<>();
-
-    /** The running calls, each with the action that ends it when the manager closes. */
-    @GuardedBy("this")
-    private final Map<Object, Runnable> calls = new LinkedHashMap<>();
-
+    private final Stripes<Stripe> stripes = new Stripes<>(Stripe::new);
+    private final AtomicInteger runningCalls = new AtomicInteger();
     private final AtomicInteger trackedRequests = new AtomicInteger();
     private final AtomicLong trackedAnswers = new AtomicLong();
 
     /** The blocking calls that have not returned. They may hold locks between their waits, and while they wait for a carrier. */
     private final AtomicInteger blockingCalls = new AtomicInteger();
 
-    // Written inside the monitor, and read also by virtual threads, which must not enter it.
-    private volatile int runningCalls;
+    /** Set before the stripes are read. So a call or lease that enters its stripe is either found there, or sees this flag. */
     private volatile boolean closing;
+
+    /** The leases and calls of some locks. Its monitor guards both. */
+    private static final class Stripe {
+
+        final Set<ActiveLease> leases = new LinkedHashSet<>();
+
+        /** The running calls, each with the action that ends it when the manager closes. */
+        final Map<Waiter, Runnable> calls = new LinkedHashMap<>();
+    }
 
     public ManagerLifecycle(LockClock clock, int maxCalls) {
         this.maxCalls = maxCalls;
@@ -57,20 +66,23 @@ public final class ManagerLifecycle {
     }
 
     /**
-     * Registers a call, which is compared by identity.
+     * Registers a call.
      *
      * @throws IllegalStateException if the manager is closed
      */
-    public synchronized void callStarted(Object call, Runnable onClose) {
-        requireOpen();
-        calls.put(call, onClose);
-        runningCalls = calls.size();
+    public void callStarted(Waiter call, Runnable onClose) {
+        Stripe stripe = stripes.of(call.name());
+        synchronized (stripe) {
+            requireOpen();
+            stripe.calls.put(call, onClose);
+            runningCalls.incrementAndGet();
+        }
     }
 
     /** Throws {@link LockBackendException} if too many calls wait already. */
     public void requireRoom(LockName name) {
         // The call of a virtual thread is registered only when another thread has started it.
-        if (Math.max(runningCalls, blockingCalls.get()) >= maxCalls) {
+        if (Math.max(runningCalls.get(), blockingCalls.get()) >= maxCalls) {
             throw new LockBackendException(
                     LockBackendException.Outcome.NOT_APPLIED,
                     "lock '" + name + "' was not requested, because " + maxCalls
@@ -102,9 +114,13 @@ public final class ManagerLifecycle {
         }
     }
 
-    public synchronized void callEnded(Object call) {
-        calls.remove(call);
-        runningCalls = calls.size();
+    public void callEnded(Waiter call) {
+        Stripe stripe = stripes.of(call.name());
+        synchronized (stripe) {
+            if (stripe.calls.remove(call) != null) {
+                runningCalls.decrementAndGet();
+            }
+        }
         wakeCloser();
     }
 
@@ -129,45 +145,62 @@ public final class ManagerLifecycle {
     }
 
     /** Returns false if the manager is closing and accepts no lease. */
-    synchronized boolean leaseStarted(ActiveLease lease) {
-        return !closing && leases.add(lease);
+    boolean leaseStarted(ActiveLease lease) {
+        Stripe stripe = stripes.of(lease.request().name());
+        synchronized (stripe) {
+            return !closing && stripe.leases.add(lease);
+        }
     }
 
-    synchronized void leaseEnded(ActiveLease lease) {
-        leases.remove(lease);
+    void leaseEnded(ActiveLease lease) {
+        Stripe stripe = stripes.of(lease.request().name());
+        synchronized (stripe) {
+            stripe.leases.remove(lease);
+        }
         wakeCloser();
     }
 
-    public synchronized List<ActiveLease> leases() {
-        return List.copyOf(leases);
+    /** Returns the open leases, the oldest first. */
+    public List<ActiveLease> leases() {
+        List<ActiveLease> leases = collect(stripe -> stripe.leases);
+        leases.sort(Comparator.comparingLong(ActiveLease::id));
+        return leases;
+    }
+
+    private <T> List<T> collect(Function<Stripe, Collection<T>> part) {
+        List<T> all = new ArrayList<>();
+        for (Stripe stripe : stripes.all()) {
+            synchronized (stripe) {
+                all.addAll(part.apply(stripe));
+            }
+        }
+        return all;
     }
 
     /** Refuses new calls and leases, and ends the running calls. */
     public void startClosing() {
-        List<Runnable> running;
-        synchronized (this) {
-            closing = true;
-            running = List.copyOf(calls.values());
-        }
-        running.forEach(Runnable::run);
+        closing = true;
+        collect(stripe -> stripe.calls.values()).forEach(Runnable::run);
     }
 
     /** Waits until every lease was released or garbage-collected. */
     public void awaitNoLeases(Duration longest) throws InterruptedException {
-        await(this::holdsNothing, longest);
+        await(() -> allLeasesMatch(ActiveLease::isAbandoned), longest);
     }
 
-    private synchronized boolean holdsNothing() {
-        return leases.stream().allMatch(ActiveLease::isAbandoned);
+    private boolean allLeasesMatch(Predicate<ActiveLease> condition) {
+        return stripes.all().stream().allMatch(stripe -> {
+            synchronized (stripe) {
+                return stripe.leases.stream().allMatch(condition);
+            }
+        });
     }
 
     /** Waits for the running calls and releases. A release may be a hand-over, whose grant needs another release. */
     public void awaitNoRequests(Duration longest) throws InterruptedException {
-        await(this::isIdle, longest);
-    }
-
-    private synchronized boolean isIdle() {
-        return calls.isEmpty() && blockingCalls.get() == 0 && leases.stream().noneMatch(ActiveLease::isEnded);
+        await(
+                () -> runningCalls.get() == 0 && blockingCalls.get() == 0 && allLeasesMatch(lease -> !lease.isEnded()),
+                longest);
     }
 
     /** Waits for the requests of {@link #track}. Returns true if some are left although others have been answered meanwhile. */

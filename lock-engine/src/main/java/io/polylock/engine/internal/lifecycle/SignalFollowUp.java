@@ -7,6 +7,7 @@ import io.polylock.engine.internal.queue.WaitQueues;
 import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.engine.internal.support.FullHeap;
 import io.polylock.engine.internal.support.SafeLog;
+import io.polylock.engine.internal.support.Stripes;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals;
@@ -32,7 +33,7 @@ final class SignalFollowUp {
 
     private final EngineContext context;
 
-    private final WaitQueues waitQueues;
+    private final Stripes<WaitQueues> waitQueues;
     private final Optional<ReleaseSignals> signals;
 
     @GuardedBy("this")
@@ -43,7 +44,7 @@ final class SignalFollowUp {
 
     private record Planned(long id, LockClock.Scheduled timer) {}
 
-    SignalFollowUp(EngineContext context, WaitQueues waitQueues) {
+    SignalFollowUp(EngineContext context, Stripes<WaitQueues> waitQueues) {
         this.context = context;
 
         this.waitQueues = waitQueues;
@@ -97,10 +98,10 @@ final class SignalFollowUp {
     /** Sends nothing while calls of this manager wait for the lock, because they ask for it themselves unless they give up. */
     private void start(LockName name, long id, int attempt) {
         long end = context.nanoTime() + context.answerWithin().toNanos();
-        if (!takePlanned(name, id) || waitQueues.isHeldByThisManager(name)) {
+        if (!takePlanned(name, id) || waitQueues.of(name).isHeldByThisManager(name)) {
             return;
         }
-        if (!waitQueues.isUnused(name)) {
+        if (!waitQueues.of(name).isUnused(name)) {
             planAgain(name, attempt);
             return;
         }

@@ -143,7 +143,8 @@ final class PermitCall implements AcquireSteps {
         if (untilFinalCheck <= 0 && !finalCheckDone) {
             finalCheckDone = true;
             if (queues.isFirst(this)) {
-                queues.slotWaiters(this).forEach(calls.waitQueues()::askAgain);
+                queues.slotWaiters(this)
+                        .forEach(each -> calls.waitQueues(each.name()).askAgain(each));
             }
         }
         return Duration.ofNanos(finalCheckDone ? remaining : untilFinalCheck);
@@ -167,7 +168,7 @@ final class PermitCall implements AcquireSteps {
         }
         List<Duration> holderTtls = new ArrayList<>();
         for (Waiter slotWaiter : queues.slotWaiters(this)) {
-            RuntimeException reason = calls.waitQueues().timeoutException(slotWaiter, waited);
+            RuntimeException reason = calls.waitQueues(slotWaiter.name()).timeoutException(slotWaiter, waited);
             if (!(reason instanceof LockTimeoutException taken)) {
                 return reason;
             }

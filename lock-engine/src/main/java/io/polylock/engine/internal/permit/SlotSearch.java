@@ -183,7 +183,7 @@ public final class SlotSearch {
     }
 
     private boolean isOwnPermit(Slot slot) {
-        return options.hasPermits() && calls.waitQueues().isHeldByThisManager(slot.storedName());
+        return options.hasPermits() && calls.waitQueues(slot.storedName()).isHeldByThisManager(slot.storedName());
     }
 
     private PendingStep<AttemptResult> sendRequest() {

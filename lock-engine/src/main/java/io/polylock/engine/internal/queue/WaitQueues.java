@@ -12,18 +12,19 @@ import io.polylock.engine.internal.lease.LeaseHandle;
 import io.polylock.engine.internal.queue.Waiter.State;
 import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.engine.internal.support.RecentValues;
+import io.polylock.engine.internal.support.Stripes;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * Lets the calls of one manager wait for locks, in one {@link WaitQueue} for each lock. Three parties report to it:
@@ -40,7 +41,7 @@ import java.util.stream.Stream;
  * release. The next call then waits for its turn with the same subscription, instead of overtaking the manager that the store has
  * signalled.
  *
- * <p>Thread-safe: one monitor guards all queues and waiters. Waking a waiter and closing a subscription may block or call back, so
+ * <p>Thread-safe: a manager has several {@link Stripes} of this class, and the monitor of each guards its queues and waiters. Waking a waiter and closing a subscription may block or call back, so
  * they are collected as {@link Effects} and run outside the monitor.
  */
 public final class WaitQueues {
@@ -68,7 +69,11 @@ public final class WaitQueues {
         static final Effects NONE = new Effects(List.of(), Optional.empty());
 
         static Effects wake(Optional<Waiter> first, List<Waiter> admitted) {
-            return new Effects(Stream.concat(first.stream(), admitted.stream()).toList(), Optional.empty());
+            List<Waiter> all = new ArrayList<>(admitted);
+            if (first.isPresent()) {
+                all.addFirst(first.get());
+            }
+            return new Effects(all, Optional.empty());
         }
 
         static Effects wakeFirstOf(WaitQueue queue) {
@@ -124,7 +129,8 @@ public final class WaitQueues {
         if (waiter.state == State.HANDED_OVER) {
             return new WaitStep.TakeLease(takeLease(waiter));
         }
-        return queueOf(waiter).map(queue -> queue.nextStep(waiter, now())).orElseGet(WaitStep.TimeOut::new);
+        Optional<WaitQueue> queue = queueOf(waiter);
+        return queue.isPresent() ? queue.get().nextStep(waiter, now()) : new WaitStep.TimeOut();
     }
 
     /**

@@ -33,7 +33,16 @@ public final class Futures {
         return result;
     }
 
-    /** Does the same, and completes the given future. */
+    /** Does the same without a further future, for a caller that may get a failure inside a {@link CompletionException}. */
+    public static <T> CompletableFuture<T> orFailed(Supplier<CompletableFuture<T>> start) {
+        try {
+            return start.get();
+        } catch (Throwable e) { // Code in another JVM language may also throw checked exceptions.
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** Starts work as {@link #started} does, and completes the given future. */
     public static <T> void startInto(CompletableFuture<T> result, Supplier<? extends CompletionStage<T>> start) {
         try {
             CompletionStage<T> stage = start.get();

@@ -29,6 +29,9 @@ public final class RecentValues<T> {
     @GuardedBy("this")
     private final Map<Long, Entry<T>> entries = new LinkedHashMap<>();
 
+    /** Most tables are empty most of the time, and their readers then need no monitor. */
+    private volatile boolean isEmpty = true;
+
     private record Entry<T>(T value, long setNanos) {}
 
     /** Keeps each value for 500 ms of real time. */
@@ -42,24 +45,37 @@ public final class RecentValues<T> {
     }
 
     /** Replaces the value of a lock, or removes it. */
-    public synchronized void set(LockName name, Optional<T> value) {
-        dropOld();
+    public void set(LockName name, Optional<T> value) {
+        if (isEmpty && value.isEmpty()) {
+            return;
+        }
         long key = fingerprint(name);
-        entries.remove(key);
-        value.ifPresent(present -> entries.put(key, new Entry<>(present, clock.nanoTime())));
+        synchronized (this) {
+            entries.remove(key);
+            if (value.isPresent()) {
+                entries.put(key, new Entry<>(value.get(), clock.nanoTime()));
+            }
+            dropOld();
+        }
     }
 
-    public synchronized Optional<T> get(LockName name) {
-        dropOld();
-        return Optional.ofNullable(entries.get(fingerprint(name))).map(Entry::value);
+    public Optional<T> get(LockName name) {
+        if (isEmpty) {
+            return Optional.empty();
+        }
+        long key = fingerprint(name);
+        synchronized (this) {
+            dropOld();
+            return Optional.ofNullable(entries.get(key)).map(Entry::value);
+        }
     }
 
     private synchronized void dropOld() {
-
         Iterator<Entry<T>> oldest = entries.values().iterator();
         while (oldest.hasNext() && clock.nanoTime() - oldest.next().setNanos() >= keptFor.toNanos()) {
             oldest.remove();
         }
+        isEmpty = entries.isEmpty();
     }
 
     /** The 64-bit FNV-1a hash. {@link String#hashCode} would be equal for many similar names, such as "Aa" and "BB". */

@@ -36,6 +36,10 @@ final class RunningUndos {
         return wasRunning;
     }
 
+    boolean isEmpty() {
+        return byOwner.isEmpty();
+    }
+
     boolean contains(Undo undo) {
         return undo.equals(byOwner.get(undo.request.owner()));
     }

@@ -66,6 +66,9 @@ public final class UndoQueue {
     @GuardedBy("this")
     private final RunningUndos running = new RunningUndos();
 
+    /** True while no undo runs, so that calls need not enter the monitor. */
+    private volatile boolean isIdle = true;
+
     private volatile boolean closed;
 
     /**
@@ -135,6 +138,7 @@ public final class UndoQueue {
                 return;
             }
             replaced.ifPresent(this::remove);
+            isIdle = false;
             running.add(undo);
             boolean hasTooMany = running.count(undo.server) > settings.capacity();
             dropped = hasTooMany ? running.leastNeeded(undo.server) : Optional.empty();
@@ -151,7 +155,9 @@ public final class UndoQueue {
     }
 
     private synchronized boolean remove(Undo undo) {
-        return running.remove(undo);
+        boolean wasRunning = running.remove(undo);
+        isIdle = running.isEmpty();
+        return wasRunning;
     }
 
     private void reportDropped(Undo undo) {
@@ -232,8 +238,13 @@ public final class UndoQueue {
     // Questions of new requests
 
     /** The number of running undos for a server. */
-    public synchronized int count(String server) {
-        return running.count(server);
+    public int count(String server) {
+        if (isIdle) {
+            return 0;
+        }
+        synchronized (this) {
+            return running.count(server);
+        }
     }
 
     /** Returns whether an earlier request of this manager may keep the lock from this slot, because its undo is stuck. */
@@ -264,8 +275,13 @@ public final class UndoQueue {
                                 .anyMatch(request -> request.owner().toString().equals(holder.ownerHint())));
     }
 
-    private synchronized boolean hasUndo(LockName name, Predicate<Undo> condition) {
-        return running.anyOfLock(name, condition);
+    private boolean hasUndo(LockName name, Predicate<Undo> condition) {
+        if (isIdle) {
+            return false;
+        }
+        synchronized (this) {
+            return running.anyOfLock(name, condition);
+        }
     }
 
     // Closing
