@@ -32,17 +32,18 @@ if held ~= owner and held ~= giver then
 end
 
 -- The fencing token is the time in microseconds, or one more than the last token if that is larger.
--- A repeated request keeps its token, and does not shorten its TTL.
+-- A repeated request keeps its token if it has got one, and does not shorten its TTL.
 local time = redis.call('time')
 local now = time[1] * 1000000 + time[2]
 local token, left = now, ttl
 local companion = read(companion_key)
 if companion then
-  token = tonumber(string.match(companion, '^(%d+) %x+ '))
-  if not token then
+  local last_token, last_owner = string.match(companion, '^(%d+) (%x+) ')
+  if not last_token then
     return FOREIGN_COMPANION
   end
-  if held ~= owner then
+  token = tonumber(last_token)
+  if held ~= owner or last_owner ~= string.sub(owner, 1, 8) then
     token = math.max(token + 1, now)
   end
 end

@@ -78,7 +78,7 @@ local function signal(list, own)
 end
 
 local forbidden, signalled = signal(waiting_key, own_channel)
-if signalled and string.find(signalled, '^polylock:') then
-  return signalled
-end
-return forbidden and HELD_UNSIGNALLED or HELD
+local is_backend = signalled and string.find(signalled, '^polylock:')
+local reply = is_backend and signalled or forbidden and HELD_UNSIGNALLED or HELD
+
+return reply

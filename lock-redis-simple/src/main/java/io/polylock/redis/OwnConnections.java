@@ -91,8 +91,13 @@ final class OwnConnections {
     NodeExecutor executor(ConnectionPool pool, Arbiter arbiter) {
         RedisOptions options = url.options();
         ReplicaAcknowledgement replicas = new ReplicaAcknowledgement(options.replicas(), options.replicasWithin());
+        ServerLink.Keys keys =
+                url.deployment() == DeploymentMode.CLUSTER ? ServerLink.Keys.OF_ONE_SLOT : ServerLink.Keys.ANY;
         return new PooledScriptExecutor(
-                threads, pool, url.settings().pool(), new ServerLink(keeper, replicas, arbiter, pool::serverName));
+                threads,
+                pool,
+                url.settings().pool(),
+                new ServerLink(keeper, replicas, arbiter, keys, pool::serverName));
     }
 
     DirectConnectionPool pool(Host server) {

@@ -96,6 +96,28 @@ class SharedRoundTripsIT {
     }
 
     @Test
+    void releasesShareAScriptAndEachChecksItsOwner() {
+        List<LockRequest> mine =
+                IntStream.range(0, 20).mapToObj(i -> fresh("n" + i)).toList();
+        mine.forEach(backend::tryAcquire);
+        redis.clientPause(LIMIT.toMillis(), ClientPauseMode.WRITE);
+        redis.configResetStat();
+
+        List<CompletableFuture<Ownership>> answers = Stream.concat(
+                        mine.stream(), Stream.of(fresh("held"), fresh("free")))
+                .map(request -> batches.requests().release(request).toCompletableFuture())
+                .toList();
+        redis.clientUnpause();
+
+        assertThat(answers.subList(0, 20)).allMatch(answer -> answer.join() == Ownership.HELD);
+        assertThat(answers.get(20).join()).isEqualTo(Ownership.OTHER_OWNER);
+        assertThat(answers.get(21).join()).isEqualTo(Ownership.ABSENT);
+        assertThat(redis.keys("n*")).isEmpty();
+        assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
+        assertThat(redis.info("commandstats")).containsPattern("cmdstat_evalsha:calls=1?[0-9],");
+    }
+
+    @Test
     void readsShareARoundTrip() throws Exception {
         grantElsewhere(client, fresh("loading the script").withMode(LockMode.READ));
 

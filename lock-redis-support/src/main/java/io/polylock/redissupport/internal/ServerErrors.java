@@ -46,6 +46,7 @@ public final class ServerErrors {
             entry("OOM", Outcome.NOT_APPLIED, "has reached its maxmemory (OOM)"),
             entry("MISCONF", Outcome.NOT_APPLIED, "accepts no writes because it cannot save its data"),
             entry("BUSY", Outcome.NOT_APPLIED, "is busy with another script"),
+            entry("CROSSSLOT", Outcome.REFUSED, "keeps the keys of this request in different slots"),
             entry("NOAUTH", Outcome.REFUSED, "requires a password"),
             entry("WRONGPASS", Outcome.REFUSED, "refused the user name or password"),
             entry("DENIED", Outcome.REFUSED, "accepts only local connections, because it is in protected mode"));

@@ -24,9 +24,10 @@ public final class Slots {
         if (hashed.indexOf('}') >= 0) {
             return mark + '{' + tag(ofHashed(hashed)) + '}' + key;
         }
-        // Each request builds several such keys. The operator + is compiled to a builder that grows, and allocates
-        // twice as much.
-        return String.join("", mark, "{", hashed, "}", hashed.equals(key) ? "" : key);
+        // Each request builds several such keys. The operator + is compiled to a builder that grows.
+        StringBuilder other = new StringBuilder(mark.length() + hashed.length() + 2);
+        other.append(mark).append('{').append(hashed).append('}');
+        return (hashed.equals(key) ? other : other.append(key)).toString();
     }
 
     /** A short text without braces whose hash is a slot. */

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Test;
 class LuaFilesTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
-    private static final Map<String, String> PREFIXES = Map.of("ReadScripts", "read-", "QuorumScripts", "quorum-");
+    private static final Map<String, String> PREFIXES =
+            Map.of("ReadScripts", "read-", "QuorumScripts", "quorum-", "SharedScripts", "shared-");
 
     private record Source(String constant, String text) {
         String file() {

@@ -5,6 +5,7 @@ import io.polylock.LockBackendException;
 import io.polylock.engine.internal.support.AcquireLimiter;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
+import io.polylock.redis.internal.connection.SettingQuery;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redissupport.internal.RequestFailures;
@@ -37,7 +38,8 @@ import redis.clients.jedis.exceptions.JedisDataException;
  */
 public final class PooledScriptExecutor implements NodeExecutor {
 
-    private static final int MOST_SENDERS = 3;
+    /** With fewer, the requests to a distant server wait for a sender. Both queues together leave four of 16 connections to renewals. */
+    private static final int MOST_SENDERS = 6;
 
     private final ConnectionPool pool;
     private final SenderThreads acquireSenders;

@@ -51,21 +51,6 @@ final class ScriptBatch {
     private Optional<LockBackendException> serverError = Optional.empty();
     private boolean isConnectionLost;
 
-    /** A request on its way, with the arguments of its check and later with its result. */
-    private static final class Sent {
-
-        final BatchedRequest<Script.Call, Object> request;
-        final LeaseStep step;
-        final List<String> check;
-        Optional<RoundTrip.Result> open = Optional.empty();
-
-        Sent(BatchedRequest<Script.Call, Object> request, List<String> check) {
-            this.request = request;
-            this.step = request.content().step();
-            this.check = check;
-        }
-    }
-
     /** @param deadline the latest deadline of the requests */
     ScriptBatch(ServerLink link, RedisConnection connection, String serverName, Deadline deadline) {
         this.link = link;
@@ -112,15 +97,20 @@ final class ScriptBatch {
     /** Returns the requests whose script has not run, and is to be sent again. */
     private List<BatchedRequest<Script.Call, Object>> roundTrip(List<BatchedRequest<Script.Call, Object>> requests) {
         RoundTrip trip = link.begin(connection);
-        List<Sent> sent = send(trip, requests);
+        Shares shares = new Shares(link, connection, serverName);
+        List<SentScript> alone = sendOrShare(trip, requests, shares);
+        List<SentScript> sent = shares.isEmpty() ? alone : shares.sendAfter(alone);
         ReplicaWait wait = new ReplicaWait(link, connection, trip, deadline);
         if (awaitsReplicas(sent)) {
             wait.sendInPacket();
         }
         List<BatchedRequest<Script.Call, Object>> again = new ArrayList<>();
-        for (Sent each : sent) {
+        for (SentScript each : alone) {
             try {
-                read(trip, each);
+                read(
+                        trip,
+                        each,
+                        each.request.content().route() == Route.IMPORTER ? receiveAfterAsking() : connection.receive());
             } catch (JedisNoScriptException _) {
                 lost = lost.isEmpty() ? new HashSet<>() : lost;
                 lost.add(each.request.content().checked(each.check).script());
@@ -129,9 +119,15 @@ final class ScriptBatch {
                 fail(each, RedisErrors.refused(serverName, e));
             }
         }
-        wait.receive();
+        if (shares.isEmpty()) {
+            wait.receive();
+        } else {
+            shares.receive((each, reply) -> read(trip, each, reply));
+            wait.receive();
+            shares.passOn().forEach(each -> again.add(each.request));
+        }
         settle(trip, sent, wait);
-        for (Sent each : sent) {
+        for (SentScript each : sent) {
             if (each.open.isPresent() && admit(trip, each, each.open.get())) {
                 again.add(each.request);
             }
@@ -139,23 +135,39 @@ final class ScriptBatch {
         return again;
     }
 
-    /** Puts the scripts into the buffer of the connection, except those that are refused or whose deadline has passed. */
-    private List<Sent> send(RoundTrip trip, List<BatchedRequest<Script.Call, Object>> requests) {
-        List<Sent> sent = new ArrayList<>(requests.size());
+    /**
+     * Adds requests to the shares, and puts the scripts of the others into the buffer of the connection. It leaves out those that are refused
+     * or whose deadline has passed.
+     *
+     * @return the requests with a script of their own
+     */
+    private List<SentScript> sendOrShare(
+            RoundTrip trip, List<BatchedRequest<Script.Call, Object>> requests, Shares shares) {
+        boolean mayShare = requests.size() > 1 && link.sharesScripts();
+        List<SentScript> alone = new ArrayList<>(1);
         for (BatchedRequest<Script.Call, Object> request : requests) {
+            boolean isRepeated = request.isWritten();
             Optional<LockBackendException> refusal =
                     trip.refusal(request.content().step());
             if (refusal.isPresent()) {
                 request.failed(refusal.get());
             } else if (request.claim()) {
-                Sent each = new Sent(request, trip.check(request.content().step()));
-                write(request.content().checked(each.check));
-                sent.add(each);
-            } else if (request.isWritten()) { // the earlier attempt has not run
+                SentScript each =
+                        new SentScript(request, trip.check(request.content().step()));
+                if (!mayShare || isRepeated || !shares.tryAdd(each)) {
+                    alone.add(each);
+                }
+            } else if (isRepeated) { // the earlier attempt has not run
                 request.failed(RequestFailures.noTimeLeft(serverName));
             }
         }
-        return sent;
+        if (mayShare) {
+            shares.removeSingles(alone::add);
+        }
+        for (int i = 0; i < alone.size(); i++) {
+            write(alone.get(i).request.content().checked(alone.get(i).check));
+        }
+        return alone;
     }
 
     private void write(Script.Call call) {
@@ -167,8 +179,8 @@ final class ScriptBatch {
         }
     }
 
-    private static boolean awaitsReplicas(List<Sent> sent) {
-        for (Sent each : sent) {
+    private static boolean awaitsReplicas(List<SentScript> sent) {
+        for (SentScript each : sent) {
             if (each.step.awaitsReplicas()) {
                 return true;
             }
@@ -177,8 +189,7 @@ final class ScriptBatch {
     }
 
     /** Completes a request, or leaves it open if its reply does not count yet or its script has not run. */
-    private void read(RoundTrip trip, Sent sent) {
-        Object answer = sent.request.content().route() == Route.IMPORTER ? receiveAfterAsking() : connection.receive();
+    private void read(RoundTrip trip, SentScript sent, Object answer) {
         RoundTrip.Result result;
         try {
             result = trip.read(sent.step, sent.check, answer);
@@ -196,11 +207,11 @@ final class ScriptBatch {
         }
     }
 
-    private boolean needsSettling(Sent sent, Object reply) {
+    private boolean needsSettling(SentScript sent, Object reply) {
         return sent.step.needsConfirmation(reply) || awaitsFixedNumber(sent, reply);
     }
 
-    private boolean awaitsFixedNumber(Sent sent, Object reply) {
+    private boolean awaitsFixedNumber(SentScript sent, Object reply) {
         return link.replicas.count() > 0 && sent.request.content().script().isLease(reply);
     }
 
@@ -222,8 +233,8 @@ final class ScriptBatch {
     }
 
     /** Completes the requests whose replies wait for replicas or for the arbiter. */
-    private void settle(RoundTrip trip, List<Sent> sent, ReplicaWait wait) {
-        for (Sent each : sent) {
+    private void settle(RoundTrip trip, List<SentScript> sent, ReplicaWait wait) {
+        for (SentScript each : sent) {
             if (each.open.isPresent() && each.open.get().reply().isPresent()) {
                 Master master = each.open.get().master();
                 Object reply = each.open.get().reply().get();
@@ -235,6 +246,7 @@ final class ScriptBatch {
                         trip.confirm(master, each.step.awaitsReplicas() ? wait.of(master) : Optional.empty(), deadline);
                     }
                     trip.count(each.step, reply, master);
+                    link.counted(each.step);
                     each.request.answered(reply);
                 } catch (LockBackendException e) {
                     fail(each, e);
@@ -245,7 +257,7 @@ final class ScriptBatch {
     }
 
     /** Returns whether a script that has not run is to be sent again. */
-    private boolean admit(RoundTrip trip, Sent sent, RoundTrip.Result undone) {
+    private boolean admit(RoundTrip trip, SentScript sent, RoundTrip.Result undone) {
         if (serverError.isPresent()) {
             sent.request.failed(new LockBackendException(
                     Outcome.NOT_APPLIED, String.valueOf(serverError.get().getMessage()), serverError.get()));
@@ -288,7 +300,7 @@ final class ScriptBatch {
         return answers;
     }
 
-    private void fail(Sent sent, LockBackendException failure) {
+    private void fail(SentScript sent, LockBackendException failure) {
         sent.request.failed(failure);
         if (RedisErrors.concernsServer(failure)) {
             serverError = Optional.of(failure);

@@ -29,7 +29,7 @@ public final class SharedClientExecutor implements AsyncScriptExecutor {
         Arbiter arbiter = replicas.isAutomatic()
                 ? Arbiter.ofAddress(_ -> application.replicationOnNewConnection())
                 : Arbiter.NONE;
-        ServerLink link = new ServerLink(keeper, replicas, arbiter, application::serverName);
+        ServerLink link = new ServerLink(keeper, replicas, arbiter, ServerLink.Keys.ANY, application::serverName);
         this.requests = new PooledScriptExecutor(threads, application, pool.getMaxTotal(), link);
         this.renewals = new PooledScriptExecutor(
                 threads, new RenewalConnections(threads, application), RenewalConnections.SIZE, link);

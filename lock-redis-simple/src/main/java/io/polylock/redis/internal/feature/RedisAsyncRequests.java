@@ -49,7 +49,7 @@ public final class RedisAsyncRequests implements AsyncRequests {
 
     /** Sends any operation. Every failure is reported by the stage. */
     <T> CompletableFuture<T> submit(Function<RedisOperations, RedisOperation<T>> operation) {
-        return Futures.started(() -> {
+        return Futures.orFailed(() -> {
             closable.requireOpen();
             return operation.apply(operations).submit(executor);
         });

@@ -137,13 +137,8 @@ public final class LockScripts {
             """,
             LuaBlocks.DELETE,
             LuaBlocks.SIGNAL,
-            """
-            local forbidden, signalled = signal(waiting_key, own_channel)
-            if signalled and string.find(signalled, '^polylock:') then
-              return signalled
-            end
-            return forbidden and HELD_UNSIGNALLED or HELD
-            """);
+            LuaBlocks.SIGNAL_RELEASE,
+            "return reply\n");
 
     static final Script RESTORE = Script.of(
             """

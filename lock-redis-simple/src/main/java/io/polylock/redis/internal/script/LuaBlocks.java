@@ -53,17 +53,18 @@ final class LuaBlocks {
     /** Sets {@code now}, {@code token} and the TTL {@code left}, without a write. Needs {@code held}, the value of the lock. */
     static final String NEXT_TOKEN = """
             -- The fencing token is the time in microseconds, or one more than the last token if that is larger.
-            -- A repeated request keeps its token, and does not shorten its TTL.
+            -- A repeated request keeps its token if it has got one, and does not shorten its TTL.
             local time = redis.call('time')
             local now = time[1] * 1000000 + time[2]
             local token, left = now, ttl
             local companion = read(companion_key)
             if companion then
-              token = tonumber(string.match(companion, '^(%d+) %x+ '))
-              if not token then
+              local last_token, last_owner = string.match(companion, '^(%d+) (%x+) ')
+              if not last_token then
                 return FOREIGN_COMPANION
               end
-              if held ~= owner then
+              token = tonumber(last_token)
+              if held ~= owner or last_owner ~= string.sub(owner, 1, 8) then
                 token = math.max(token + 1, now)
               end
             end
@@ -207,6 +208,13 @@ final class LuaBlocks {
 
     static final String RELEASE_REPLIES =
             LuaReplies.OWNERSHIP + "\nlocal HELD_UNSIGNALLED = 2 -- the user may not publish\n";
+
+    /** Signals the release of {@code lock_key}, and sets {@code reply}. Needs {@link #SIGNAL} and {@link #RELEASE_REPLIES}. */
+    static final String SIGNAL_RELEASE = """
+            local forbidden, signalled = signal(waiting_key, own_channel)
+            local is_backend = signalled and string.find(signalled, '^polylock:')
+            local reply = is_backend and signalled or forbidden and HELD_UNSIGNALLED or HELD
+            """;
 
     private LuaBlocks() {}
 }

@@ -60,7 +60,8 @@ public final class ReplyParser {
 
     /** The channel that a release has signalled. Any other text is an unexpected reply. */
     public static Optional<String> signalledChannel(Object reply) {
-        return Optional.of(reply).map(ReplyValues::text).filter(text -> text.startsWith("polylock:"));
+        String text = ReplyValues.text(reply);
+        return text.startsWith("polylock:") ? Optional.of(text) : Optional.empty();
     }
 
     public Vote.Join join(Object reply, LockName name, String serverName) {

@@ -20,7 +20,7 @@ public final class Script {
 
     /** Encoded numbers of keys, made once because every request needs one. */
     private static final List<Rawable> KEY_COUNTS = IntStream.range(0, 6)
-            .mapToObj(count -> raw(Integer.toString(count).getBytes(UTF_8)))
+            .mapToObj(count -> raw(Integer.toString(count)))
             .toList();
 
     private final byte[] text;
@@ -91,8 +91,12 @@ public final class Script {
             List<Object> all = new ArrayList<>(2 + keys.size() + arguments.size());
             all.add(raw(textOrDigest));
             all.add(keys.size() < KEY_COUNTS.size() ? KEY_COUNTS.get(keys.size()) : keys.size());
-            keys.forEach(key -> all.add(raw(key.getBytes(UTF_8))));
-            arguments.forEach(argument -> all.add(raw(argument.getBytes(UTF_8))));
+            for (int i = 0; i < keys.size(); i++) {
+                all.add(raw(keys.get(i)));
+            }
+            for (int i = 0; i < arguments.size(); i++) {
+                all.add(raw(arguments.get(i)));
+            }
             return new CommandArguments(command).addObjects(all);
         }
     }
@@ -151,6 +155,10 @@ public final class Script {
 
     public byte[] digest() {
         return digest.clone();
+    }
+
+    static Rawable raw(String text) {
+        return raw(text.getBytes(UTF_8));
     }
 
     /** Avoids the copy that Jedis makes of a byte array. The bytes never change. */

@@ -99,7 +99,11 @@ public sealed interface LeaseStep {
     }
 
     /** A release waits for replicas too. If only a former master had it, the lock would stay taken on the new one until its TTL ends. */
-    record Release(LockRequest request) implements LeaseStep {
+    record Release(List<LockRequest> requests) implements LeaseStep {
+
+        public Release(LockRequest request) {
+            this(List.of(request));
+        }
 
         @Override
         public boolean needsConfirmation(Object reply) {
@@ -108,7 +112,9 @@ public sealed interface LeaseStep {
 
         @Override
         public void answered(Object reply, RememberedLeases leases) {
-            leases.ended(request.name(), request.owner());
+            for (LockRequest request : requests) {
+                leases.ended(request.name(), request.owner());
+            }
         }
     }
 

@@ -89,6 +89,11 @@ public final class CheckedRequests {
         }
     }
 
+    /** Returns whether one script may have the keys of any locks. */
+    boolean hasAllKeysOnOneServer() {
+        return !internals.isCluster() && addresses.showsMaster();
+    }
+
     public Object run(ScriptCall call, Deadline deadline) {
         executor.connect(deadline);
         return send(new ScriptRequest(call, deadline)).finish();

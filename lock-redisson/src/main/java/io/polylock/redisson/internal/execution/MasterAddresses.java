@@ -84,6 +84,11 @@ public final class MasterAddresses {
         return showsMaster ? of(key).onAnyConnection() : of(key).unchecked();
     }
 
+    /** Returns false while the server may be a sharding proxy. */
+    boolean showsMaster() {
+        return showsMaster;
+    }
+
     /** Returns whether a master answers WAIT. */
     boolean permitsWait(Master master, String key, Deadline deadline) {
         if (!master.replicas().permitsWait()) {

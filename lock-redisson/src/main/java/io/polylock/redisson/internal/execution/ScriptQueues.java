@@ -116,7 +116,7 @@ public final class ScriptQueues {
 
     /** Runs a script without blocking. */
     public CompletableFuture<Object> submit(Kind kind, LockRequest request, Supplier<ScriptCall> call) {
-        return Futures.started(() -> {
+        return Futures.orFailed(() -> {
             executor.requireOpen();
             return master(() -> internals.key(request.name()))
                     .queue(kind)
@@ -135,10 +135,18 @@ public final class ScriptQueues {
         Repetitions repetitions = new Repetitions(internals, threads);
         Consumer<List<BatchedRequest<Supplier<ScriptCall>, Object>>> runBatch =
                 batch -> new QueuedBatch(executor, checked, repetitions).run(batch);
+        SharedReleases sharedReleases = new SharedReleases(executor, checked);
+        Consumer<List<BatchedRequest<Supplier<ScriptCall>, Object>>> runReleases = batch -> {
+            List<BatchedRequest<Supplier<ScriptCall>, Object>> others = sharedReleases.run(batch);
+            if (!others.isEmpty()) {
+                runBatch.accept(others);
+            }
+        };
         Master master = new Master(new EnumMap<>(Kind.class), new AtomicInteger());
         for (Kind kind : Kind.values()) {
             int most = kind == Kind.ACQUIRE ? AcquireLimiter.unreserved(connections) : connections;
-            master.queues.put(kind, new RequestQueue<>(shared, most, _ -> BYTES, runBatch));
+            master.queues.put(
+                    kind, new RequestQueue<>(shared, most, _ -> BYTES, kind == Kind.RELEASE ? runReleases : runBatch));
         }
         return master;
     }

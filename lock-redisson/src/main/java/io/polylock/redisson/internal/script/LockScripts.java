@@ -148,6 +148,20 @@ public final class LockScripts {
             return type(receivers) == 'table' and HELD_UNSIGNALLED or HELD + receivers
             """);
 
+    static final LuaScript SHARED_RELEASES =
+            LuaScript.of("""
+            -- Releases several locks. Returns the reply of release.lua for each, or ABSENT if that has failed.
+            -- KEYS: the lock and the companion of each. ARGV: the owner and the channel of each, the command to publish, the retention.
+            local retention, publish, ABSENT = ARGV[#ARGV], ARGV[#ARGV - 1], 0
+            """, block("local function release(KEYS, ARGV)", RELEASE.text()), """
+            local replies = {}
+            for i = 1, #KEYS, 2 do
+              local has_run, reply = pcall(release, {KEYS[i], KEYS[i + 1]}, {ARGV[i], publish, ARGV[i + 1], retention})
+              replies[#replies + 1] = has_run and type(reply) == 'number' and reply or ABSENT
+            end
+            return replies
+            """);
+
     static final LuaScript RESTORE = LuaScript.of(
             """
             -- Writes back a lease that the server may have forgotten, with its token and its remaining time.

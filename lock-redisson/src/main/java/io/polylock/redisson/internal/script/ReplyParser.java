@@ -65,6 +65,11 @@ public final class ReplyParser {
         return receivers(reply) > 0 ? Ownership.HELD : ownership(reply);
     }
 
+    /** Returns whether a RELEASE has found its owner. */
+    public static boolean isFreed(Object reply) {
+        return reply instanceof Long number && (number > 0 || number == LockScripts.HELD_UNSIGNALLED);
+    }
+
     /** The number of clients that received the signal of a RELEASE. Not positive if there was none, or nothing was released. */
     public static long receivers(Object reply) {
         return reply instanceof Long number ? number - 1 : 0;

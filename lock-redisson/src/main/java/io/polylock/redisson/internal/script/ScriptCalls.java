@@ -103,6 +103,22 @@ public final class ScriptCalls {
         return call(LockScripts.RELEASE, key, arguments).as(new LeaseStep.Release(request));
     }
 
+    /** Joins the calls that release exclusive leases outside a cluster. */
+    public static ScriptCall releaseAll(List<ScriptCall> releases) {
+        List<String> keys = new ArrayList<>(2 * releases.size());
+        List<String> arguments = new ArrayList<>(2 * releases.size() + 2);
+        List<LockRequest> requests = new ArrayList<>(releases.size());
+        for (ScriptCall release : releases) {
+            keys.addAll(release.keys());
+            arguments.add(release.arguments().get(0));
+            arguments.add(release.arguments().get(2));
+            requests.addAll(((LeaseStep.Release) release.step()).requests());
+        }
+        arguments.add(releases.getFirst().arguments().get(1));
+        arguments.add(releases.getFirst().arguments().get(3));
+        return new ScriptCall(LockScripts.SHARED_RELEASES, keys, arguments, new LeaseStep.Release(requests));
+    }
+
     public ScriptCall holdBackReaders(LockRequest request) {
         return call(
                 ReadScripts.HOLD_BACK, request.name(), List.of(request.owner().value(), ttlMillis(request)));

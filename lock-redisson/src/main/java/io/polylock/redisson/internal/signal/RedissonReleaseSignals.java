@@ -20,11 +20,11 @@ import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.SignalListeners.Subscriber;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
@@ -56,8 +56,8 @@ public final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseab
     /** The server may still count these among the receivers of a release. */
     private final RecentValues<Long> endingSubscriptions = new RecentValues<>();
 
-    @GuardedBy("this")
-    private final Map<String, ReleaseChannel> channels = new HashMap<>();
+    /** Changed inside the monitor, which a release does not enter. */
+    private final Map<String, ReleaseChannel> channels = new ConcurrentHashMap<>();
 
     public RedissonReleaseSignals(
             RedissonInternals internals, ScriptCalls calls, ScriptExecutor executor, BackendThreads threads) {
@@ -163,10 +163,7 @@ public final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseab
         }
         LockName name = request.name();
         String channelName = calls.channel(name);
-        Optional<ReleaseChannel> channel;
-        synchronized (this) {
-            channel = Optional.ofNullable(channels.get(channelName));
-        }
+        Optional<ReleaseChannel> channel = Optional.ofNullable(channels.get(channelName));
         ToLongFunction<Object> otherClients = channel.map(ReleaseChannel::beginRelease)
                 .orElse(reply -> ReplyParser.receivers(reply)
                         - endingSubscriptions.get(name).orElse(0L));

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.redis.internal.execution;
+package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
-import io.polylock.redis.internal.connection.ConnectionPool;
-import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.spi.Deadline;
 import java.util.Map;
 import redis.clients.jedis.BuilderFactory;
@@ -15,9 +13,9 @@ import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 
 /** Reads settings of a server. Many servers forbid that, so a refusal is no error and leaves the other connections alone. */
-record SettingQuery(String pattern) {
+public record SettingQuery(String pattern) {
 
-    Map<String, String> on(ConnectionPool pool, Deadline deadline) {
+    public Map<String, String> on(ConnectionPool pool, Deadline deadline) {
         RedisConnection connection;
         try {
             connection = pool.borrow(deadline);
@@ -38,7 +36,7 @@ record SettingQuery(String pattern) {
     }
 
     /** Waits with the timeouts of the client. */
-    Map<String, String> through(UnifiedJedis client) {
+    public Map<String, String> through(UnifiedJedis client) {
         try {
             return valuesIn(client.executeCommand(new CommandObject<>(command(), BuilderFactory.RAW_OBJECT)));
         } catch (JedisException forbidden) {
