@@ -48,6 +48,9 @@ final class CacheWrites {
 
     /** Waits for the writes that have begun, each of which has a limit. */
     static void await() {
-        CompletableFuture.allOf(PENDING.toArray(CompletableFuture<?>[]::new)).join();
+        if (arePending()) {
+            CompletableFuture.allOf(PENDING.toArray(CompletableFuture<?>[]::new))
+                    .join();
+        }
     }
 }

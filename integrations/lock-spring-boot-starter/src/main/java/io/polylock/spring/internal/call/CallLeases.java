@@ -3,7 +3,9 @@ package io.polylock.spring.internal.call;
 
 import io.polylock.Lease;
 import io.polylock.spring.Locked;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 
 /** The leases of one {@link Locked} call: at least one. */
@@ -11,8 +13,13 @@ public record CallLeases(List<Lease> all) {
 
     /** Selects the leases with these names. */
     public static CallLeases of(List<HeldLocks> locks, Collection<String> names) {
-        return new CallLeases(
-                locks.stream().flatMap(several -> several.leasesOf(names)).toList());
+        List<Lease> all = new ArrayList<>(names.size());
+        for (HeldLocks several : locks) {
+            for (String name : names) {
+                several.leaseOf(name).ifPresent(all::add);
+            }
+        }
+        return new CallLeases(Collections.unmodifiableList(all));
     }
 
     public Lease only() {

@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -44,7 +45,7 @@ public final class HeldLocks {
     private final LockManager manager;
     private final LockedMethod acquiredBy;
     private final Map<String, LockSettings> settings;
-    private final Map<String, Lease> leases = new LinkedHashMap<>();
+    private final Map<String, Lease> leases;
     private final Attempts attempts;
     private final BooleanSupplier storeCanServeCommit;
     private final long acquiredNanos = System.nanoTime();
@@ -62,6 +63,7 @@ public final class HeldLocks {
         this.attempts = call.attempts();
         this.storeCanServeCommit = call.storeCanServeCommit();
         this.release = release;
+        this.leases = LinkedHashMap.newLinkedHashMap(leases.size());
         // The actions must not refer to the leases, and so not to this object: the manager renews what is reachable.
         Map<String, LossCause> causes = losses;
         for (Lease lease : leases) {
@@ -157,6 +159,10 @@ public final class HeldLocks {
         return leases.values();
     }
 
+    Optional<Lease> leaseOf(String name) {
+        return Optional.ofNullable(leases.get(name));
+    }
+
     /** Returns the leases that have one of these names. */
     Stream<Lease> leasesOf(Collection<String> names) {
         return names.stream().map(leases::get).filter(Objects::nonNull);
@@ -243,7 +249,7 @@ public final class HeldLocks {
     }
 
     private boolean isWorkDone() {
-        return work.stream().map(Work::end).allMatch(CompletableFuture::isDone);
+        return work.isEmpty() || work.stream().map(Work::end).allMatch(CompletableFuture::isDone);
     }
 
     private CompletableFuture<Void> releaseAfterWork() {

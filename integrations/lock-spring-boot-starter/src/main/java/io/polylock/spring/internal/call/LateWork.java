@@ -83,10 +83,17 @@ public final class LateWork {
 
     public static List<Object> in(@Nullable Object value) {
         try {
-            return value == null ? List.of() : in(value, DEPTH).toList();
+            return value == null || isPlainValue(value)
+                    ? List.of()
+                    : in(value, DEPTH).toList();
         } catch (RuntimeException e) {
             return List.of(new Unreadable(e.getClass().getSimpleName()));
         }
+    }
+
+    private static boolean isPlainValue(Object value) {
+        return !(value instanceof Optional || value instanceof Object[])
+                && ROLES.computeIfAbsent(value.getClass(), LateWork::roleOf) == Role.VALUE;
     }
 
     private static Stream<Object> in(Object value, int depth) {

@@ -33,11 +33,14 @@ public final class LockWait {
         this.method = call.method();
         this.names = call.names();
         this.attempts = call.attempts();
-        this.observation = Observation.createNotStarted("polylock.wait", call.observationRegistry())
-                .contextualName("lock " + method.name())
-                .lowCardinalityKeyValue("lock", method.name())
-                .lowCardinalityKeyValue("outcome", "cancelled")
-                .highCardinalityKeyValue("lock.names", String.join(", ", names));
+        this.observation = Observation.createNotStarted("polylock.wait", call.observationRegistry());
+        if (!observation.isNoop()) {
+            observation
+                    .contextualName("lock " + method.name())
+                    .lowCardinalityKeyValue("lock", method.name())
+                    .lowCardinalityKeyValue("outcome", "cancelled")
+                    .highCardinalityKeyValue("lock.names", String.join(", ", names));
+        }
         parent.ifPresent(observation::parentObservation);
         observation.start();
     }

@@ -15,10 +15,7 @@ import org.aopalliance.intercept.MethodInvocation;
 record DeclaredLock(String name, Optional<LockKey> key, LockSettings settings) {
 
     List<String> namesFor(MethodInvocation call) {
-        return key.map(expression -> expression.valuesFor(call).stream()
-                        .map(value -> name.isEmpty() ? value : name + "/" + value)
-                        .toList())
-                .orElseGet(() -> List.of(name));
+        return key.isPresent() ? key.get().namesFor(call, name.isEmpty() ? "" : name + "/") : List.of(name);
     }
 
     /** Returns true if a call can get the same lock name from both annotations. */

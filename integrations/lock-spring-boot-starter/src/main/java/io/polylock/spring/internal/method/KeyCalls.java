@@ -50,21 +50,23 @@ final class KeyCalls implements MethodResolver, ConstructorResolver {
 
     private final KeyText text;
 
-    /** Selects overloads and converts arguments as SpEL does by default. */
-    private final EvaluationContext plain = new StandardEvaluationContext();
-
     /** The lists, arrays, streams and iterators that have their order from a set or a map. */
-    private final Set<Object> copies = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<Object> copies = Collections.newSetFromMap(new IdentityHashMap<>(1));
 
     private KeyCalls(KeyText text) {
         this.text = text;
     }
 
-    static void watch(StandardEvaluationContext context, KeyText text) {
+    static void watch(StandardEvaluationContext context, KeyText text, PropertyAccessor properties) {
         KeyCalls calls = new KeyCalls(text);
         context.setMethodResolvers(List.of(calls));
         context.setConstructorResolvers(List.of(calls));
-        context.addPropertyAccessor(calls.new BareCalls());
+        context.setPropertyAccessors(List.of(calls.new BareCalls(), properties));
+    }
+
+    /** Selects overloads and converts arguments as SpEL does by default. */
+    private static EvaluationContext plain() {
+        return new StandardEvaluationContext();
     }
 
     /** Returns true for the classes of the JDK and of Spring's utilities, whose methods are known by their names. */
@@ -75,7 +77,7 @@ final class KeyCalls implements MethodResolver, ConstructorResolver {
     @Override
     public @Nullable MethodExecutor resolve(
             EvaluationContext context, Object target, String name, List<TypeDescriptor> types) throws AccessException {
-        if (!(METHODS.resolve(plain, target, name, types) instanceof ReflectiveMethodExecutor executor)) {
+        if (!(METHODS.resolve(plain(), target, name, types) instanceof ReflectiveMethodExecutor executor)) {
             return null;
         }
         return (current, receiver, arguments) -> of(current).call(executor, receiver, arguments);
@@ -84,7 +86,7 @@ final class KeyCalls implements MethodResolver, ConstructorResolver {
     @Override
     public @Nullable ConstructorExecutor resolve(EvaluationContext context, String type, List<TypeDescriptor> types)
             throws AccessException {
-        ConstructorExecutor executor = CONSTRUCTORS.resolve(plain, type, types);
+        ConstructorExecutor executor = CONSTRUCTORS.resolve(plain(), type, types);
         return executor == null ? null : (current, arguments) -> of(current).construct(executor, type, arguments);
     }
 
@@ -96,14 +98,14 @@ final class KeyCalls implements MethodResolver, ConstructorResolver {
     private TypedValue call(ReflectiveMethodExecutor executor, Object target, @Nullable Object[] arguments)
             throws AccessException {
         // The executor converts the arguments in place.
-        TypedValue result = executor.execute(plain, target, arguments.clone());
+        TypedValue result = executor.execute(plain(), target, arguments.clone());
         check(executor.getMethod(), target, Arrays.asList(arguments), result.getValue());
         return result;
     }
 
     private TypedValue construct(ConstructorExecutor executor, String type, @Nullable Object[] arguments)
             throws AccessException {
-        TypedValue result = executor.execute(plain, arguments.clone());
+        TypedValue result = executor.execute(plain(), arguments.clone());
         if (type.startsWith("java.") && Arrays.stream(arguments).anyMatch(this::isUnordered)) {
             rememberCopy(result.getValue());
         }

@@ -4,6 +4,7 @@ package io.polylock.spring.internal.method;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.support.InvalidSetupException;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
@@ -23,14 +24,18 @@ import org.springframework.core.KotlinDetector;
 import org.springframework.core.ParameterNameDiscoverer;
 import org.springframework.core.ResolvableType;
 import org.springframework.expression.EvaluationException;
+import org.springframework.expression.PropertyAccessor;
 import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.SpelParserConfiguration;
 import org.springframework.expression.spel.ast.Assign;
+import org.springframework.expression.spel.ast.FunctionReference;
 import org.springframework.expression.spel.ast.OpPlus;
 import org.springframework.expression.spel.ast.StringLiteral;
 import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.expression.spel.support.ReflectivePropertyAccessor;
 import org.springframework.expression.spel.support.StandardEvaluationContext;
 import org.springframework.util.ObjectUtils;
 import org.springframework.util.StringUtils;
@@ -39,14 +44,18 @@ import org.springframework.util.StringUtils;
 public final class LockKey {
 
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
+    private static final SpelParserConfiguration CONFIGURATION =
+            new ExpressionState(new StandardEvaluationContext()).getConfiguration();
     private static final ParameterNameDiscoverer PARAMETER_NAMES = new DefaultParameterNameDiscoverer();
 
     private final LockedDeclaration declaration;
     private final Map<String, Integer> positions = new HashMap<>();
+    private final Map<String, Integer> usedPositions = new HashMap<>();
     private final int parameterCount;
     private final KeyText text;
     private final SpelExpression expression;
     private final BeanFactoryResolver beans;
+    private final PropertyAccessor properties = new ReflectivePropertyAccessor();
 
     /** What {@code #root} is in an expression, with the names that {@code @Cacheable} uses. */
     public record Root(@Nullable Object target, Class<?> targetClass, Method method, String methodName, List<?> args) {}
@@ -114,9 +123,13 @@ public final class LockKey {
     private void checkVariables(SpelNode node, Set<String> defined) {
         if (node instanceof Assign) {
             defined.add(node.getChild(0).toStringAST().substring(1));
+        } else if (node instanceof FunctionReference) {
+            usedPositions.putAll(positions); // A parameter may be the function.
         } else if (node instanceof VariableReference) {
             String name = node.toStringAST().substring(1);
-            if (!positions.containsKey(name) && !defined.contains(name)) {
+            if (positions.containsKey(name)) {
+                usedPositions.put(name, positions.get(name));
+            } else if (!defined.contains(name)) {
                 throw new IllegalArgumentException(
                         "#" + name
                                 + " in the key is no parameter; a class that was compiled without -parameters has only #p0, #p1 and so on");
@@ -127,31 +140,36 @@ public final class LockKey {
         }
     }
 
-    /** Returns the keys for a call: one, or those in a collection or an array. */
-    List<String> valuesFor(MethodInvocation call) {
+    /** Returns the keys for a call, each after a prefix: one, or those in a collection or an array. */
+    List<String> namesFor(MethodInvocation call, String prefix) {
         Method method = declaration.method();
         List<?> arguments = Arrays.asList(call.getArguments()).subList(0, parameterCount);
         StandardEvaluationContext context = new StandardEvaluationContext(
                 new Root(call.getThis(), declaration.targetClass(), method, method.getName(), arguments));
-        positions.forEach((name, position) -> context.setVariable(name, arguments.get(position)));
-
+        usedPositions.forEach((name, position) -> context.setVariable(name, arguments.get(position)));
         context.setBeanResolver(beans);
         context.setTypeConverter(text);
-        KeyCalls.watch(context, text);
+        KeyCalls.watch(context, text, properties);
         try {
             // The tree is never compiled, unlike the expression, whose compiled form would bypass the checks.
-            Collection<?> values = elementsOf(expression.getAST().getValue(new ExpressionState(context)));
+            Collection<?> values =
+                    elementsOf(expression.getAST().getValue(new ExpressionState(context, CONFIGURATION)));
             if (values.isEmpty()) {
                 throw new RefusedKey(
                         "is an empty list, so no lock would protect the call: do not call the method without elements");
             }
-            List<String> keys = values.stream().map(text::of).toList();
-            if (keys.stream().anyMatch(key -> key.contains("null"))
-                    && new NullParts(new ExpressionState(context)).existIn(expression.getAST())) {
+            List<String> names = new ArrayList<>(values.size());
+            boolean showsNull = false;
+            for (Object value : values) {
+                String key = text.of(value);
+                showsNull |= key.contains("null");
+                names.add(prefix.concat(key));
+            }
+            if (showsNull && new NullParts(new ExpressionState(context)).existIn(expression.getAST())) {
                 throw new RefusedKey(
                         "has a part that is null: pass a value, or write (#part ?: 'null') if the part is optional");
             }
-            return keys;
+            return names;
         } catch (RefusedKey refusal) {
             throw new IllegalArgumentException(
                     this + " " + refusal.reasonFor(expression.getAST(), part -> classOf(part, context)));

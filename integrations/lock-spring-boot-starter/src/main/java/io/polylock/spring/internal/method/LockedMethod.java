@@ -22,11 +22,13 @@ import org.jspecify.annotations.Nullable;
  * A method with {@link Locked}, and the checked values of its attributes.
  *
  * @param description the class and the name, for messages
+ * @param name the fixed parts of the lock names, or the description if there are none
  * @param returnType the declared type of the result
  * @param locks one for each annotation
  */
 public record LockedMethod(
         String description,
+        String name,
         Class<?> returnType,
         ResultKind resultKind,
         List<DeclaredLock> locks,
@@ -41,6 +43,7 @@ public record LockedMethod(
     public static LockedMethod ofWork(Class<?> caller, Duration waitFor) {
         return new LockedMethod(
                 WORK + " in " + caller.getName(),
+                WORK,
                 Object.class,
                 ResultKind.VALUE,
                 List.of(),
@@ -50,14 +53,10 @@ public record LockedMethod(
                 new FailedHolds());
     }
 
-    /** Returns the fixed parts of the lock names, or the description if there are none. */
-    public String name() {
-        if (!isAnnotated()) {
-            return WORK;
-        }
+    static String nameOf(List<DeclaredLock> locks, String description) {
         String fixed = locks.stream()
                 .map(DeclaredLock::name)
-                .filter(name -> !name.isEmpty())
+                .filter(part -> !part.isEmpty())
                 .distinct()
                 .sorted()
                 .collect(Collectors.joining(", "));
@@ -81,8 +80,11 @@ public record LockedMethod(
     /** Returns the locks that a call needs. All calls acquire them in the order of the names, which prevents deadlocks. */
     public SortedMap<String, LockSettings> locksFor(MethodInvocation call) {
         SortedMap<String, LockSettings> all = new TreeMap<>();
-        locks.forEach(
-                lock -> lock.namesFor(call).forEach(name -> all.merge(name, lock.settings(), LockSettings::stronger)));
+        for (DeclaredLock lock : locks) {
+            for (String lockName : lock.namesFor(call)) {
+                all.merge(lockName, lock.settings(), LockSettings::stronger);
+            }
+        }
         return all;
     }
 

@@ -82,6 +82,7 @@ public final class LockedMethodReader {
             checkOverlaps(locks, declaration);
             return new LockedMethod(
                     description,
+                    LockedMethod.nameOf(locks, description),
                     ResolvableType.forMethodReturnType(declaration.method(), declaration.beanType())
                             .toClass(),
                     resultKind,

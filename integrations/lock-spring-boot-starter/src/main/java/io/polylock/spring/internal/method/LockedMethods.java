@@ -13,6 +13,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.context.aot.AbstractAotProcessor;
+import org.springframework.core.MethodClassKey;
 
 /** Finds the {@link Locked} methods of each bean. A method on which the annotation cannot work ends the start. */
 public final class LockedMethods extends StaticMethodMatcherPointcut {
@@ -22,6 +23,7 @@ public final class LockedMethods extends StaticMethodMatcherPointcut {
     private final LockedMethodReader reader;
     private final Map<Class<?>, Map<Method, LockedDeclaration>> declarations = new ConcurrentHashMap<>();
     private final Map<LockedDeclaration, LockedMethod> checked = new ConcurrentHashMap<>();
+    private final Map<MethodClassKey, LockedMethod> byCalledMethod = new ConcurrentHashMap<>();
 
     /** Empty during the start, because the manager may depend on beans with such methods. */
     private volatile Optional<LockManager> manager = Optional.empty();
@@ -74,9 +76,15 @@ public final class LockedMethods extends StaticMethodMatcherPointcut {
 
     public LockedMethod of(MethodInvocation call) {
         Class<?> type = targetTypeOf(call);
-        return Optional.ofNullable(in(type).get(AopUtils.getMostSpecificMethod(call.getMethod(), type)))
-                .map(this::read)
-                .orElseThrow(() -> new IllegalStateException("no @Locked on " + call.getMethod()));
+        MethodClassKey key = new MethodClassKey(call.getMethod(), type);
+        LockedMethod method = byCalledMethod.get(key);
+        if (method == null) {
+            method = Optional.ofNullable(in(type).get(AopUtils.getMostSpecificMethod(call.getMethod(), type)))
+                    .map(this::read)
+                    .orElseThrow(() -> new IllegalStateException("no @Locked on " + call.getMethod()));
+            byCalledMethod.put(key, method);
+        }
+        return method;
     }
 
     public Map<Method, LockedDeclaration> in(Class<?> type) {

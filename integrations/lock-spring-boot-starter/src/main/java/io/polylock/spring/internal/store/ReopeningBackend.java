@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -42,8 +43,10 @@ final class ReopeningBackend implements LockBackend {
     @GuardedBy("this")
     private State state = State.OPEN;
 
-    @GuardedBy("this")
-    private int uses;
+    private final AtomicInteger uses = new AtomicInteger();
+
+    /** Set before {@link #uses} is read. So a request is either counted in time, or enters the monitor. */
+    private volatile boolean isDisconnecting;
 
     ReopeningBackend(Supplier<LockBackend> opener, Runnable closeClients) {
         this.opener = opener;
@@ -56,14 +59,16 @@ final class ReopeningBackend implements LockBackend {
         if (state == State.DISCONNECTED) {
             current = opener.get();
             state = State.OPEN;
+            isDisconnecting = false;
         }
         return current;
     }
 
     /** Waits for the end of all requests and subscriptions. Returns false, and stays connected, if one outlasts the deadline. */
     synchronized boolean disconnect(Deadline deadline) throws InterruptedException {
-        while (uses > 0) {
+        for (isDisconnecting = true; uses.get() > 0; isDisconnecting = true) {
             if (deadline.hasPassed()) {
+                isDisconnecting = state != State.OPEN;
                 return false;
             }
             TimeUnit.NANOSECONDS.timedWait(this, deadline.remainingNanos());
@@ -155,15 +160,24 @@ final class ReopeningBackend implements LockBackend {
         };
     }
 
-    private synchronized LockBackend beginUse() {
-        LockBackend backend = opened();
-        uses++;
-        return backend;
+    private LockBackend beginUse() {
+        uses.incrementAndGet();
+        if (!isDisconnecting) {
+            return current;
+        }
+        synchronized (this) {
+            endUse();
+            LockBackend backend = opened();
+            uses.incrementAndGet();
+            return backend;
+        }
     }
 
-    private synchronized void endUse() {
-        if (--uses == 0) {
-            notifyAll();
+    private void endUse() {
+        if (uses.decrementAndGet() == 0 && isDisconnecting) {
+            synchronized (this) {
+                notifyAll();
+            }
         }
     }
 

@@ -21,7 +21,7 @@ final class CallerTransactions implements Transactions.Caller {
 
     private final LockedCall call;
     private final Set<Object> resources = SpringTransactions.synchronizedResources();
-    private final boolean hadUnknownEndAtStart = hasUnknownEnd();
+    private final boolean hadUnknownEndAtStart = SpringTransactions.hasAnything() && hasUnknownEnd();
     private final Optional<OpenTransaction> broker = OpenTransaction.onBroker();
     private final int transactionsAtStart = transactionsWithinBroker();
 
@@ -78,7 +78,8 @@ final class CallerTransactions implements Transactions.Caller {
 
     @Override
     public boolean keep(HeldLocks locks) {
-        if (call.method().releaseAfter() == ReleaseAfter.OWN_TRANSACTION) {
+        if (call.method().releaseAfter() == ReleaseAfter.OWN_TRANSACTION
+                || (broker.isEmpty() && !SpringTransactions.hasAnything())) {
             return false;
         }
         List<OpenTransaction> writable = new ArrayList<>(OpenTransaction.writable());
