@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import io.polylock.servers.RedisServerOptions;
 import static io.polylock.redis.Stages.answer;
 import static io.polylock.redis.Stages.outcome;
 import static io.polylock.servers.testing.Eventually.until;
@@ -13,6 +12,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockMode;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.testing.JedisClients;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.Acquisition;

@@ -156,7 +156,7 @@ public final class SignalListeners {
     }
 
     /** Returns true if no lock has a subscription. */
-    public synchronized boolean isEmpty() {
+    public boolean isEmpty() {
         return locks.isEmpty();
     }
 

@@ -186,6 +186,9 @@ public final class WaitQueues {
     public Optional<LeaseHandle> leave(Waiter waiter) {
         Effects effects;
         synchronized (this) {
+            if (waiter.state == State.LEFT) {
+                return Optional.empty();
+            }
             if (waiter.state == State.HANDED_OVER) {
                 return Optional.of(takeLease(waiter));
             }

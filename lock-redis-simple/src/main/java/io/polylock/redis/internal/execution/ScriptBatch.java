@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.redis.internal.connection.RedisConnection;
@@ -67,8 +65,17 @@ final class ScriptBatch {
 
     private static int bytes(List<String> arguments) {
         int sum = 0;
-        for (String argument : arguments) {
-            sum += argument.getBytes(UTF_8).length + BYTES_AROUND_AN_ARGUMENT;
+        for (int i = 0; i < arguments.size(); i++) {
+            sum += bytes(arguments.get(i)) + BYTES_AROUND_AN_ARGUMENT;
+        }
+        return sum;
+    }
+
+    /** At least the length in UTF-8, and exact for ASCII. */
+    private static int bytes(String text) {
+        int sum = text.length();
+        for (int i = 0; i < text.length(); i++) {
+            sum += text.charAt(i) < 0x80 ? 0 : 2;
         }
         return sum;
     }

@@ -118,6 +118,9 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
 
     /** The entry of this backend in the waiting list of a lock, or empty if none of its calls waits for the lock. */
     public Optional<QueuePosition> queuePosition(LockName name) {
+        if (subscriptions.isEmpty()) {
+            return Optional.empty();
+        }
         String lock = keys.lock(name);
         return subscriptions.mark(lock).map(signals -> new QueuePosition(lock, subscriber.channel(lock), signals));
     }
