@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Measures candidates of one store. They take turns in each round, so that a slow minute of the machine affects all of
@@ -30,7 +29,13 @@ record BenchmarkRun(Plan plan, List<Workload> workloads, Optional<String> url, P
         try (DelayProxy proxy = new DelayProxy(Workload.DELAY)) {
             try {
                 candidates.forEach(candidate -> start(candidate, proxy, setups, results));
-                workloads.forEach(workload -> measureRounds(workload, setups, results));
+                for (Workload workload : workloads) {
+                    if (workload == Workload.UNCONTENDED) {
+                        OneCore.during(() -> measureRounds(workload, setups, results));
+                    } else {
+                        measureRounds(workload, setups, results);
+                    }
+                }
             } finally {
                 setups.forEach(Setup::close);
             }
@@ -59,7 +64,7 @@ record BenchmarkRun(Plan plan, List<Workload> workloads, Optional<String> url, P
     private void warmUp(Setup setup, List<Workload> supported) {
         boolean isShort =
                 setup.candidate().role() == Role.BARE || supported.stream().allMatch(Workload::hasSeveralManagers);
-        double seconds = isShort ? 4 : 10;
+        double seconds = isShort ? 2 : 5;
         Duration time = supported.stream().anyMatch(each -> each.isTimed() && each != Workload.FIRST_CALL)
                 ? plan.seconds(seconds)
                 : Duration.ZERO;
@@ -103,21 +108,34 @@ record BenchmarkRun(Plan plan, List<Workload> workloads, Optional<String> url, P
         }
     }
 
-    /** Repeats a round until the JIT compiler works for less than a tenth of it. */
+    /**
+     * Repeats a short round until it gives the JIT compiler less work than a tenth of a full round. The compiler gets the cores after each,
+     * because the callers leave it none.
+     */
     private void runUntilCompiled(Workload workload, Setup setup) throws Exception {
         for (int round = 0; round < plan.mostWarmUpRounds(); round++) {
-            long start = System.nanoTime();
             double before = compilationMillis(setup);
-            workload.measure(setup, plan);
-            double millis = compilationMillis(setup) - before;
+            workload.measure(setup, plan.halved());
+            double millis = compilationMillisAtRest(setup) - before;
             report(
                     setup.candidate(),
                     workload.title() + ", warm-up; " + Metric.COMPILATION.title() + " "
                             + Metric.COMPILATION.format(millis));
-            if (10 * millis < TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)) {
+            if (millis < plan.seconds(0.2).toMillis()) {
                 return;
             }
         }
+    }
+
+    private double compilationMillisAtRest(Setup setup) throws InterruptedException {
+        double last = -1;
+        double now = compilationMillis(setup);
+        for (int pause = 0; now > last && pause < plan.mostWarmUpRounds(); pause++) {
+            Thread.sleep(plan.seconds(0.3));
+            last = now;
+            now = compilationMillis(setup);
+        }
+        return now;
     }
 
     private static double compilationMillis(Setup setup) {

@@ -19,11 +19,13 @@ enum Candidate {
     READ_WRITE_LOCK("Redisson RReadWriteLock", StoreType.REDIS, Role.LIBRARY, RedissonReadWriteClient::open),
     NESTED_RLOCKS("nested RLocks", StoreType.REDIS, Role.LIBRARY, RedissonAccounts::nested),
     MULTI_RLOCK("Redisson multi-lock", StoreType.REDIS, Role.LIBRARY, RedissonAccounts::multi),
-    SPRING_REDIS("Spring Integration", StoreType.REDIS, Role.LIBRARY, SpringLockClient::onRedis),
+    SPRING_REDIS("Spring Integration, joined flushes", StoreType.REDIS, Role.LIBRARY, SpringLockClient::onRedis),
     SHEDLOCK_LETTUCE(
             "ShedLock through Lettuce", StoreType.REDIS, Role.NON_WAITING_LIBRARY, ShedLockClient::throughSpring),
+    SHEDLOCK_JOINED(
+            "ShedLock, joined flushes", StoreType.REDIS, Role.NON_WAITING_LIBRARY, ShedLockClient::withJoinedFlushes),
     SHEDLOCK_CHECKED(
-            "ShedLock through Lettuce, with its owner check",
+            "ShedLock, joined flushes and owner check",
             StoreType.REDIS,
             Role.NON_WAITING_LIBRARY,
             ShedLockClient::withOwnerCheck),

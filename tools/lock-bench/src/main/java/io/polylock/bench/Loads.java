@@ -42,18 +42,25 @@ final class Loads {
 
     /** Each thread locks a new name each time. */
     static Task busy(String url, int threads, Duration time) {
-        return client -> {
-            LockRunner locks = client.runner(url);
-            Timings timings = new Timings();
-            return timings.throughput(repeat(threads, time, start -> {
-                try {
-                    locks.run(newName(), () -> {});
-                    timings.succeeded(start);
-                } catch (RuntimeException e) {
-                    timings.failed(e);
-                }
-            }));
+        return client -> busy(client.runner(url), Thread.ofPlatform(), threads, time);
+    }
+
+    static Task busyVirtual(String url, int threads, Duration time) {
+        return client -> busy(client.runner(url), Thread.ofVirtual(), threads, time);
+    }
+
+    private static Map<Metric, Double> busy(LockRunner locks, Thread.Builder kind, int threads, Duration time)
+            throws Exception {
+        Timings timings = new Timings();
+        Call call = start -> {
+            try {
+                locks.run(newName(), () -> {});
+                timings.succeeded(start);
+            } catch (RuntimeException e) {
+                timings.failed(e);
+            }
         };
+        return timings.throughput(repeat(kind, time, Collections.nCopies(threads, call)));
     }
 
     /** Other threads release the locks, because a release blocks. */
@@ -148,6 +155,10 @@ final class Loads {
 
     /** Repeats each call on a thread of its own. Returns the time from their common start to the end of the last call. */
     static Duration repeat(Duration time, List<Call> calls) throws Exception {
+        return repeat(Thread.ofPlatform(), time, calls);
+    }
+
+    private static Duration repeat(Thread.Builder kind, Duration time, List<Call> calls) throws Exception {
         CompletableFuture<Long> begin = new CompletableFuture<>();
         AtomicInteger missing = new AtomicInteger(calls.size());
         List<Callable<Long>> callers = calls.stream()
@@ -162,8 +173,7 @@ final class Loads {
                     return System.nanoTime() - began;
                 })
                 .toList();
-        // the threads end with the round, because thousands of idle threads would slow down the next workload
-        ExecutorService threads = Executors.newCachedThreadPool();
+        ExecutorService threads = Executors.newThreadPerTaskExecutor(kind.factory());
         try {
             long elapsed = 0;
             for (Future<Long> each : threads.invokeAll(callers)) {

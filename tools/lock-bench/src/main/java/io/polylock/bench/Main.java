@@ -53,8 +53,7 @@ final class Main implements Callable<Integer> {
             split = ",",
             paramLabel = "SET",
             description = "The workloads: ${COMPLETION-CANDIDATES}; all by default. Cost stands for an uncontended lock"
-                    + " on loopback, waiting and renewal; async for the busy service without its run with 2,000 threads;"
-                    + " blocking for its run with 200 threads.")
+                    + " on loopback, waiting and renewal; blocking, virtual and async for the kinds of busy service.")
     private List<WorkloadSet> workloads = List.of(WorkloadSet.ALL);
 
     @Option(

@@ -14,13 +14,17 @@ import java.util.List;
  */
 record Plan(int rounds, int mostWarmUpRounds, Duration second, List<String> jvmOptions) {
 
-    static final Plan FULL = new Plan(3, 15, Duration.ofSeconds(1), List.of("-Xms512m", "-Xmx512m"));
+    static final Plan FULL = new Plan(3, 10, Duration.ofSeconds(1), List.of("-Xms512m", "-Xmx512m"));
 
     /** For trying whether everything works. */
     static final Plan QUICK = new Plan(1, 1, Duration.ofMillis(30), List.of("-Xmx512m", "-XX:TieredStopAtLevel=1"));
 
     Plan withRounds(int wanted) {
         return new Plan(wanted, mostWarmUpRounds, second, jvmOptions);
+    }
+
+    Plan halved() {
+        return new Plan(rounds, mostWarmUpRounds, second.dividedBy(2), jvmOptions);
     }
 
     Duration seconds(double seconds) {

@@ -20,10 +20,13 @@ record ResultTable(String title, String description, List<Part> parts) {
     static final List<ResultTable> ALL = List.of(
             of(Workload.BUSY, "200 threads lock a new name each time. The store is 2 ms away."),
             new ResultTable(
-                    "Other kinds of busy service",
-                    "The same load comes from 2,000 threads, or from 200 asynchronous calls in flight.",
+                    "A busy service with virtual threads",
+                    "The same load comes from virtual threads.",
+                    List.of(new Part(Workload.BUSY_VIRTUAL, "200"), new Part(Workload.BUSY_CROWD, "2,000"))),
+            new ResultTable(
+                    "A busy service with asynchronous calls",
+                    "The same load comes from 200 calls in flight.",
                     List.of(
-                            new Part(Workload.BUSY_CROWD, "2,000 threads"),
                             new Part(Workload.BUSY_ASYNC, "`acquireAsync`"),
                             new Part(Workload.BUSY_CALL_ASYNC, "`callAsync`"))),
             of(
@@ -31,7 +34,7 @@ record ResultTable(String title, String description, List<Part> parts) {
                     "One thread acquires free locks in one call and closes them. The store is 2 ms away."),
             new ResultTable(
                     "An uncontended lock",
-                    "One thread acquires and releases a lock.",
+                    "One thread acquires and releases a lock. On loopback, the client and the server share one core.",
                     List.of(
                             new Part(Workload.UNCONTENDED, "loopback"),
                             new Part(Workload.UNCONTENDED_DELAYED, "2 ms away"))),

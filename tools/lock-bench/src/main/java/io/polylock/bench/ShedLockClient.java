@@ -13,7 +13,6 @@ import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
 import net.javacrumbs.shedlock.provider.mongo.MongoLockProvider;
 import net.javacrumbs.shedlock.provider.redis.jedis4.JedisLockProvider;
 import net.javacrumbs.shedlock.provider.redis.spring.RedisLockProvider;
-import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.integration.transaction.PseudoTransactionManager;
 import org.springframework.jdbc.core.JdbcTemplate;
 import redis.clients.jedis.RedisClient;
@@ -33,14 +32,22 @@ record ShedLockClient(LockProvider locks, Runnable closing) implements LockClien
     }
 
     static LockClient throughSpring(String url) {
-        LettuceConnectionFactory connections = SpringLockClient.connections(url);
-        return new ShedLockClient(new RedisLockProvider(connections), connections::destroy);
+        LettuceConnections connections = LettuceConnections.withDefaults(url);
+        return new ShedLockClient(new RedisLockProvider(connections.factory()), connections::close);
+    }
+
+    static LockClient withJoinedFlushes(String url) {
+        LettuceConnections connections = LettuceConnections.withJoinedFlushes(url);
+        return new ShedLockClient(new RedisLockProvider(connections.factory()), connections::close);
     }
 
     static LockClient withOwnerCheck(String url) {
-        LettuceConnectionFactory connections = SpringLockClient.connections(url);
+        LettuceConnections connections = LettuceConnections.withJoinedFlushes(url);
         return new ShedLockClient(
-                new RedisLockProvider.Builder(connections).safeUpdate(true).build(), connections::destroy);
+                new RedisLockProvider.Builder(connections.factory())
+                        .safeUpdate(true)
+                        .build(),
+                connections::close);
     }
 
     /** With auto-commit, which saves the round trip of each commit. */

@@ -2,12 +2,9 @@
 package io.polylock.bench;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.polylock.spi.BackendUrl;
 import java.time.Duration;
 import java.util.concurrent.locks.Lock;
 import java.util.function.UnaryOperator;
-import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
-import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.integration.jdbc.lock.DefaultLockRepository;
 import org.springframework.integration.jdbc.lock.JdbcLockRegistry;
 import org.springframework.integration.redis.util.RedisLockRegistry;
@@ -22,12 +19,12 @@ record SpringLockClient(LockRegistry<? extends Lock> registry, Runnable closing)
 
     /** With pub/sub, which is faster than its other lock type. */
     static LockClient onRedis(String url) {
-        LettuceConnectionFactory connections = connections(url);
-        RedisLockRegistry registry = new RedisLockRegistry(connections, "bench", TTL_MILLIS);
+        LettuceConnections connections = LettuceConnections.withJoinedFlushes(url);
+        RedisLockRegistry registry = new RedisLockRegistry(connections.factory(), "bench", TTL_MILLIS);
         registry.setRedisLockType(RedisLockType.PUB_SUB_LOCK);
         return new SpringLockClient(registry, () -> {
             registry.destroy();
-            connections.destroy();
+            connections.close();
         });
     }
 
@@ -50,20 +47,6 @@ record SpringLockClient(LockRegistry<? extends Lock> registry, Runnable closing)
         repository.afterSingletonsInstantiated();
         repository.start();
         return new SpringLockClient(new JdbcLockRegistry(repository, Duration.ofMillis(TTL_MILLIS)), pool::close);
-    }
-
-    /** Creates a Redis client as Spring applications do. */
-    static LettuceConnectionFactory connections(String url) {
-        BackendUrl parsed = BackendUrl.parse(url);
-        BackendUrl.Host host = parsed.hosts().getFirst();
-        RedisStandaloneConfiguration server =
-                new RedisStandaloneConfiguration(host.name(), host.port().orElse(6379));
-        parsed.user().ifPresent(server::setUsername);
-        parsed.password().ifPresent(server::setPassword);
-        LettuceConnectionFactory connections = new LettuceConnectionFactory(server);
-        connections.afterPropertiesSet();
-        connections.start();
-        return connections;
     }
 
     @Override

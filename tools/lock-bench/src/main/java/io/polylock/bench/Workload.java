@@ -9,7 +9,8 @@ import java.util.Set;
 /** What a candidate does while it is measured. */
 enum Workload {
     BUSY("A busy service"),
-    BUSY_CROWD("A busy service with 2,000 threads"),
+    BUSY_VIRTUAL("A busy service with 200 virtual threads"),
+    BUSY_CROWD("A busy service with 2,000 virtual threads"),
     BUSY_ASYNC("A busy service with acquireAsync"),
     BUSY_CALL_ASYNC("A busy service with callAsync"),
     ACQUIRE_ALL("Several locks with acquireAll"),
@@ -83,7 +84,8 @@ enum Workload {
             return this == ACCOUNTS_1 || this == ACCOUNTS_3;
         }
         if (candidate.isAnnotation()
-                && !Set.of(BUSY, RUSH, UNCONTENDED, UNCONTENDED_DELAYED).contains(this)) {
+                && !Set.of(BUSY, BUSY_VIRTUAL, BUSY_CROWD, RUSH, UNCONTENDED, UNCONTENDED_DELAYED)
+                        .contains(this)) {
             return false;
         }
         return switch (this) {
@@ -91,7 +93,10 @@ enum Workload {
             case TRANSFER -> candidate == Candidate.POLYLOCK_POSTGRES || candidate == Candidate.POLYLOCK_MYSQL;
             case ACCOUNTS_1, ACCOUNTS_3 -> candidate == Candidate.POLYLOCK_REDIS;
             case BUSY -> candidate.role() != Role.BARE;
-            case BUSY_CROWD, BUSY_ASYNC, BUSY_CALL_ASYNC, ACQUIRE_ALL -> candidate.role() == Role.POLYLOCK;
+            case BUSY_VIRTUAL, BUSY_CROWD ->
+                candidate.role() == Role.POLYLOCK
+                        || (candidate.role() != Role.BARE && candidate.store() == StoreType.REDIS);
+            case BUSY_ASYNC, BUSY_CALL_ASYNC, ACQUIRE_ALL -> candidate.role() == Role.POLYLOCK;
             case CONTENDED -> candidate.waits();
             case WAITING ->
                 candidate.waits() && candidate != Candidate.SHEDLOCK_MYSQL && candidate != Candidate.SHEDLOCK_MONGODB;
@@ -139,8 +144,9 @@ enum Workload {
         String direct = setup.store().url();
         String delayed = setup.delayedUrl();
         return switch (this) {
-            case BUSY -> client.run(Loads.busy(delayed, CALLERS, plan.seconds(3)));
-            case BUSY_CROWD -> client.run(Loads.busy(delayed, 10 * CALLERS, plan.seconds(2)));
+            case BUSY -> client.run(Loads.busy(delayed, CALLERS, plan.seconds(2)));
+            case BUSY_VIRTUAL -> client.run(Loads.busyVirtual(delayed, CALLERS, plan.seconds(1.5)));
+            case BUSY_CROWD -> client.run(Loads.busyVirtual(delayed, 10 * CALLERS, plan.seconds(1.5)));
             case BUSY_ASYNC -> client.run(Loads.acquireAsync(delayed, CALLERS, plan.seconds(2)));
             case BUSY_CALL_ASYNC -> client.run(Loads.callAsync(delayed, CALLERS, plan.seconds(2)));
             case ACQUIRE_ALL -> client.run(Loads.acquireAll(delayed, plan.seconds(0.25)));

@@ -9,6 +9,7 @@ enum WorkloadSet {
     ALL,
     BUSY,
     BLOCKING,
+    VIRTUAL,
     ASYNC,
     ACQUIRE_ALL,
     CONTENDED,
@@ -26,9 +27,16 @@ enum WorkloadSet {
     List<Workload> workloads() {
         return switch (this) {
             case ALL -> List.of(Workload.values());
-            case BUSY -> List.of(Workload.BUSY, Workload.BUSY_CROWD, Workload.BUSY_ASYNC, Workload.BUSY_CALL_ASYNC);
+            case BUSY ->
+                List.of(
+                        Workload.BUSY,
+                        Workload.BUSY_VIRTUAL,
+                        Workload.BUSY_CROWD,
+                        Workload.BUSY_ASYNC,
+                        Workload.BUSY_CALL_ASYNC);
             case BLOCKING -> List.of(Workload.BUSY);
-            case ASYNC -> List.of(Workload.BUSY, Workload.BUSY_ASYNC, Workload.BUSY_CALL_ASYNC);
+            case VIRTUAL -> List.of(Workload.BUSY_VIRTUAL, Workload.BUSY_CROWD);
+            case ASYNC -> List.of(Workload.BUSY_ASYNC, Workload.BUSY_CALL_ASYNC);
             case ACQUIRE_ALL -> List.of(Workload.ACQUIRE_ALL);
             case CONTENDED -> List.of(Workload.CONTENDED);
             case RUSH -> List.of(Workload.RUSH);
