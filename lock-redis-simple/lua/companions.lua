@@ -1,5 +1,5 @@
 -- Generated from LockScripts.COMPANIONS. Edit that constant, not this file. This line is not sent.
--- Returns the values of several companions, in the order of their keys.
+-- Returns the values of several companions, in the order of their keys, and then the time.
 local companion_keys = KEYS
 
 -- Returns false for a missing key, and '' for a key of another type.
@@ -19,4 +19,5 @@ local companions = {}
 for i, key in ipairs(companion_keys) do
   companions[i] = read(key)
 end
+companions[#companion_keys + 1] = redis.call('time')
 return companions

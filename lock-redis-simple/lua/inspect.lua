@@ -1,5 +1,5 @@
 -- Generated from LockScripts.INSPECT. Edit that constant, not this file. This line is not sent.
--- Returns {type, value, remaining TTL in ms, companion}, or nil if the lock is free.
+-- Returns {type, value, remaining TTL in ms, companion, time}, or nil if the lock is free.
 local lock_key, companion_key = KEYS[1], KEYS[2]
 
 -- Returns false for a missing key, and '' for a key of another type.
@@ -21,6 +21,6 @@ if kind == 'none' then
   return false
 end
 local held = kind == 'string' and redis.call('get', lock_key)
-local found = {kind, held, redis.call('pttl', lock_key), read(companion_key)}
+local found = {kind, held, redis.call('pttl', lock_key), read(companion_key), redis.call('time')}
 
 return found

@@ -1,5 +1,5 @@
 -- Generated from LockScripts.INSPECT. Edit that constant, not this file. This line is not sent.
--- Returns {type, owner, TTL in ms, companion, entries}, or nil if the lock is free.
+-- Returns {type, owner, TTL in ms, companion, entries, time}, or nil if the lock is free.
 -- The owner is empty if the object is no lock. The entries are those of a group of readers, if the user may read them.
 local lock_key, companion_key = KEYS[1], KEYS[2]
 
@@ -29,7 +29,7 @@ if kind == 'none' then
   return false
 end
 local holder = kind == 'hash' and redis.call('hlen', lock_key) == 1 and redis.call('hkeys', lock_key)[1] or ''
-local found = {kind, holder, redis.call('pttl', lock_key), companion() or '', ''}
+local found = {kind, holder, redis.call('pttl', lock_key), companion() or '', '', redis.call('time')}
 if string.sub(holder, 9) == GROUP_SUFFIX then
   local entries = redis.pcall('hget', lock_key, holder)
   found[5] = type(entries) == 'string' and entries or ''

@@ -41,6 +41,10 @@
       <artifactId>lock-api</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-engine</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

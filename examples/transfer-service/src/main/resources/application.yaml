@@ -17,7 +17,10 @@ management:
   endpoints:
     web:
       exposure:
-        include: health, metrics
+        include: health, metrics, locks
+
+bank:
+  url: http://localhost:9090
 
 nightly:
   cron: "0 0 3 * * *"

@@ -2,7 +2,9 @@
 package io.polylock;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -165,11 +167,7 @@ public interface DistributedLock {
      * @throws E if the work threw it
      * @throws LeaseLostException if the lease was lost while the work ran; suppressed if the work threw an exception
      *     itself
-     * @throws LockTimeoutException as {@link #acquire} does
-     * @throws LockBackendException as {@link #acquire} does
-     * @throws InterruptedException as {@link #acquire} does
-     * @throws IllegalArgumentException as {@link #acquire} does
-     * @throws IllegalStateException as {@link #acquire} does
+     * @throws InterruptedException if the thread was interrupted during the wait
      */
     @LowPriorityInOverloadResolution // for Kotlin, which cannot infer E
     @SuppressWarnings("overloads") // Java prefers LockBody, because it is a subtype
@@ -190,11 +188,7 @@ public interface DistributedLock {
      * @throws E if the work threw it
      * @throws LeaseLostException if the lease was lost while the work ran; suppressed if the work threw an exception
      *     itself
-     * @throws LockTimeoutException as {@link #acquire} does
-     * @throws LockBackendException as {@link #acquire} does
-     * @throws InterruptedException as {@link #acquire} does
-     * @throws IllegalArgumentException as {@link #acquire} does
-     * @throws IllegalStateException as {@link #acquire} does
+     * @throws InterruptedException if the thread was interrupted during the wait
      */
     @LowPriorityInOverloadResolution // for Kotlin, which cannot infer E
     @SuppressWarnings("overloads") // Java prefers LockTask, because it is a subtype
@@ -204,30 +198,74 @@ public interface DistributedLock {
         }
     }
 
-    /**
-     * Does the same as {@link #call(Duration, LockBody)}, for Kotlin.
-     *
-     * @param wait the longest time to wait: not negative; zero means one attempt
-     * @param body the work
-     * @param <T> the type of the value
-     * @return the value
-     * @throws Exception if the work threw it
-     */
+    /** Does the same as {@link #call(Duration, LockBody)}, for Kotlin. */
     @SuppressWarnings("overloads")
     default <T extends @Nullable Object> T call(Duration wait, LockFunction<T> body) throws Exception {
         return call(wait, (LockBody<T, Exception>) body::call);
     }
 
-    /**
-     * Does the same as {@link #run(Duration, LockTask)}, for Kotlin.
-     *
-     * @param wait the longest time to wait: not negative; zero means one attempt
-     * @param task the work
-     * @throws Exception if the work threw it
-     */
+    /** Does the same as {@link #run(Duration, LockTask)}, for Kotlin. */
     @SuppressWarnings("overloads")
     default void run(Duration wait, LockAction task) throws Exception {
         run(wait, (LockTask<Exception>) task::run);
+    }
+
+    /**
+     * Runs work under the lock if the lock is free, and otherwise skips it. The exceptions of {@link #tryAcquire()} mean that the work did
+     * not run.
+     *
+     * @param task the work
+     * @param <E> the type of the exceptions of the work
+     * @return false if another owner holds the lock
+     * @throws E if the work threw it
+     * @throws LeaseLostException if the lease was lost while the work ran
+     * @throws CancellationException if the thread was interrupted before the work; the interrupt stays set
+     */
+    @LowPriorityInOverloadResolution
+    @SuppressWarnings("overloads")
+    default <E extends Exception> boolean tryRun(LockTask<E> task) throws E {
+        LockBody<Boolean, E> body = lease -> {
+            task.run(lease);
+            return true;
+        };
+        return tryCall(body).isPresent();
+    }
+
+    /**
+     * Does the same as {@link #tryRun(LockTask)}, for work that returns a value.
+     *
+     * @param body the work; it must not return null, which would look like a skipped call
+     * @return the value; empty if another owner holds the lock
+     */
+    @LowPriorityInOverloadResolution
+    @SuppressWarnings("overloads")
+    default <T, E extends Exception> Optional<T> tryCall(LockBody<T, E> body) throws E {
+        Optional<Lease> acquired;
+        try {
+            acquired = tryAcquire();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException("the thread was interrupted, so the work under " + this + " did not run");
+        }
+        if (acquired.isEmpty()) {
+            return Optional.empty();
+        }
+        try (Lease lease = acquired.get()) {
+            return Optional.of(
+                    Objects.requireNonNull(body.call(lease), "the work has run, but returned null; use tryRun"));
+        }
+    }
+
+    /** Does the same as {@link #tryRun(LockTask)}, for Kotlin. */
+    @SuppressWarnings("overloads")
+    default boolean tryRun(LockAction task) throws Exception {
+        return tryRun((LockTask<Exception>) task::run);
+    }
+
+    /** Does the same as {@link #tryCall(LockBody)}, for Kotlin. */
+    @SuppressWarnings("overloads")
+    default <T> Optional<T> tryCall(LockFunction<T> body) throws Exception {
+        return tryCall((LockBody<T, Exception>) body::call);
     }
 
     /**

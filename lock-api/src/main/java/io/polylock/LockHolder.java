@@ -14,9 +14,15 @@ import java.util.OptionalLong;
  *     has none
  * @param remaining the remaining TTL; empty if the lock does not expire
  * @param fencingToken the fencing token of the lease; empty if the store has none
+ * @param heldFor the time since the grant, by the clock of the store, and for readers since the first of them; empty if the store
+ *     does not know it
  */
 public record LockHolder(
-        String lockName, Optional<String> label, Optional<Duration> remaining, OptionalLong fencingToken) {
+        String lockName,
+        Optional<String> label,
+        Optional<Duration> remaining,
+        OptionalLong fencingToken,
+        Optional<Duration> heldFor) {
 
     /** Checks that no value is null. */
     public LockHolder {
@@ -24,5 +30,6 @@ public record LockHolder(
         Objects.requireNonNull(label, "label");
         Objects.requireNonNull(remaining, "remaining");
         Objects.requireNonNull(fencingToken, "fencingToken");
+        Objects.requireNonNull(heldFor, "heldFor");
     }
 }

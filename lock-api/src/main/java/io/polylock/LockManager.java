@@ -139,9 +139,12 @@ public interface LockManager extends AutoCloseable {
      */
     void ping(Duration answerWithin);
 
+    /** Returns the leases and the waiting calls of this manager, for operators. Sends no request to the store. */
+    ManagerState describe();
+
     /**
      * Returns the holder of a lock, for operators. The answer may be outdated when it arrives, so do not use it to decide
-     * whether to acquire the lock.
+     * whether to acquire the lock. It covers only permit 1; the other permits are the locks {@code NAME#permit-2} and so on.
      *
      * @param name the name of the lock
      * @return the holder; empty if the lock is free
@@ -153,7 +156,7 @@ public interface LockManager extends AutoCloseable {
 
     /**
      * Takes a lock away from any holder, for operators. The holder notices the loss at its next renewal, so the next owner
-     * may work at the same time as the previous one for that long.
+     * may work at the same time as the previous one for that long. Like {@link #holder}, it covers only permit 1.
      *
      * @param name the name of the lock
      * @return the previous holder; empty if the lock was free

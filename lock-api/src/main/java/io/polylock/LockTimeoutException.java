@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
+import io.polylock.internal.Checks;
 import io.polylock.internal.DurationText;
 import java.time.Duration;
 import java.util.Optional;
@@ -20,6 +21,7 @@ public final class LockTimeoutException extends LockException {
     private final Duration waited;
     private final @Nullable Duration freeIn;
     private final @Nullable String holderLabel;
+    private @Nullable Duration heldFor;
 
     /**
      * Creates the exception.
@@ -93,7 +95,7 @@ public final class LockTimeoutException extends LockException {
 
     private static String heldBy(String label) {
         boolean thisProcess = label.equals(ManagerOptions.DEFAULTS.label());
-        return "held by " + label + (thisProcess ? ", which is this process" : "");
+        return "held by " + Checks.printable(label) + (thisProcess ? ", which is this process" : "");
     }
 
     /**
@@ -105,6 +107,14 @@ public final class LockTimeoutException extends LockException {
         LockTimeoutException copy =
                 new LockTimeoutException(getMessage() + "; " + reason, lockName, waited, freeIn(), holderLabel());
         Stream.of(getSuppressed()).forEach(copy::addSuppressed);
+        copy.heldFor = heldFor;
+        return copy;
+    }
+
+    /** Returns a copy that has the age of the holder. */
+    public LockTimeoutException withHeldFor(Duration age) {
+        LockTimeoutException copy = withReason("it was acquired " + DurationText.rounded(age) + " ago");
+        copy.heldFor = age;
         return copy;
     }
 
@@ -126,5 +136,10 @@ public final class LockTimeoutException extends LockException {
     /** Returns the label of the holder when the store was asked last. Empty if the store did not report it. */
     public Optional<String> holderLabel() {
         return Optional.ofNullable(holderLabel);
+    }
+
+    /** Returns for how long the holder has had the lock. Empty if the store did not report it, and for several permits. */
+    public Optional<Duration> heldFor() {
+        return Optional.ofNullable(heldFor);
     }
 }

@@ -18,7 +18,7 @@ public final class Checks {
     public static final int MOST_PERMITS = 100;
 
     /** Leaves room for the end of a {@code Slot}'s name. */
-    private static final int LONGEST_NAME_WITH_PERMITS = 240;
+    public static final int LONGEST_NAME_WITH_PERMITS = 240;
 
     private Checks() {}
 
@@ -103,6 +103,11 @@ public final class Checks {
                         + String.format(Locale.ROOT, "%04X", point) + ": '" + shown(text) + "'");
             }
         }
+    }
+
+    /** Replaces the control characters of a text that another program may have written, because a terminal would obey them. */
+    public static String printable(String text) {
+        return text.replaceAll("\\p{Cc}", "?");
     }
 
     private static String shown(String text) {

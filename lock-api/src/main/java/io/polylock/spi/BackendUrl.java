@@ -105,7 +105,9 @@ public final class BackendUrl {
      *     message does not contain the text, because it may contain a password
      */
     public static BackendUrl parse(String text) {
-        Matcher matcher = SCHEME.matcher(Objects.requireNonNull(text, "url").strip());
+        // Some editors begin a file with a byte order mark.
+        Matcher matcher = SCHEME.matcher(
+                Objects.requireNonNull(text, "url").replaceFirst("^\\uFEFF", "").strip());
         if (!matcher.matches()) {
             throw new IllegalArgumentException(
                     "a lock URL must start with a scheme, such as redis://host:port or memory:name");

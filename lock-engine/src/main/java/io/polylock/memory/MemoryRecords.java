@@ -299,13 +299,14 @@ final class MemoryRecords {
 
     private synchronized Holder holder(String name, Lock lock) {
         return new Holder(
-                name,
-                lock.owner.toString(),
-                Optional.of(currentReaders(name)
-                        .map(group -> ReadLeases.label(group.size(nowMicros())))
-                        .orElse(lock.label)),
-                Optional.of(remainingTtl(lock)),
-                counters.lastToken(name).map(OptionalLong::of).orElse(OptionalLong.empty()));
+                        name,
+                        lock.owner.toString(),
+                        Optional.of(currentReaders(name)
+                                .map(group -> ReadLeases.label(group.size(nowMicros())))
+                                .orElse(lock.label)),
+                        Optional.of(remainingTtl(lock)),
+                        counters.lastToken(name).map(OptionalLong::of).orElse(OptionalLong.empty()))
+                .withAgeAt(nowMicros());
     }
 
     // Faults and snapshots for tests

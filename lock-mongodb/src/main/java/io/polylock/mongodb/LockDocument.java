@@ -118,7 +118,8 @@ record LockDocument(BsonDocument fields) {
         }
         String label = isGroup() ? ReadLeases.label(readers().size()) : text("label");
         return remaining()
-                .map(time -> new Holder(name(), text("owner"), Optional.of(label), Optional.of(time), token()));
+                .map(time -> new Holder(name(), text("owner"), Optional.of(label), Optional.of(time), token())
+                        .withAgeAt(1_000 * fields.getDateTime("now").getValue()));
     }
 
     private Ownership notHeld() {

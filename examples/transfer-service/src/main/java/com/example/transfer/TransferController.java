@@ -20,14 +20,21 @@ import org.springframework.web.bind.annotation.RestController;
 class TransferController {
 
     private final TransferService service;
+    private final PayoutService payouts;
 
-    TransferController(TransferService service) {
+    TransferController(TransferService service, PayoutService payouts) {
         this.service = service;
+        this.payouts = payouts;
     }
 
     @PostMapping("/transfers")
     void transfer(@RequestBody Transfer transfer) {
         service.transfer(transfer);
+    }
+
+    @PostMapping("/payouts")
+    void pay(@RequestBody Payout payout) {
+        payouts.pay(payout);
     }
 
     @GetMapping("/accounts/{account}/balance")
@@ -41,7 +48,7 @@ class TransferController {
         long seconds = timeout.freeIn().orElse(Duration.ZERO).toSeconds() + 1;
         return ResponseEntity.status(CONFLICT)
                 .header(HttpHeaders.RETRY_AFTER, Long.toString(seconds))
-                .body(ProblemDetail.forStatusAndDetail(CONFLICT, "one of the accounts is locked"));
+                .body(ProblemDetail.forStatusAndDetail(CONFLICT, "an account or the bank is busy"));
     }
 
     @ExceptionHandler

@@ -69,6 +69,10 @@ final class ServiceProcess implements AutoCloseable {
         return CLIENT.sendAsync(request(path).build(), BodyHandlers.ofString());
     }
 
+    CompletableFuture<HttpResponse<String>> delete(String path) {
+        return CLIENT.sendAsync(request(path).DELETE().build(), BodyHandlers.ofString());
+    }
+
     private HttpRequest.Builder request(String path) {
         return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port().orElseThrow() + path))
                 .timeout(LIMIT);

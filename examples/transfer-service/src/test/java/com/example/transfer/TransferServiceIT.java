@@ -37,6 +37,7 @@ class TransferServiceIT {
     private static final int PAIRS = 5;
 
     private static final List<ServiceProcess> PROCESSES = new ArrayList<>();
+    private static final HangingBank BANK = new HangingBank();
     private static Optional<TestDatabase> started = Optional.empty();
 
     @BeforeAll
@@ -60,6 +61,9 @@ class TransferServiceIT {
                 "spring.datasource.url=" + database().url(),
                 // A test suspends the first process for longer than its TTL. The others have the default.
                 "polylock.ttl=" + (PROCESSES.isEmpty() ? "10s" : "30s"),
+                "bank.url=" + BANK.url(),
+                // Only the second process may release locks. An empty value is the default.
+                "management.endpoint.locks.access=" + (PROCESSES.size() == 1 ? "unrestricted" : ""),
                 "nightly.cron=* * * * * *",
                 "nightly.lock-at-least-for=0s",
                 "nightly.lock-at-most-for=5s",
@@ -70,6 +74,7 @@ class TransferServiceIT {
     static void stop() {
         PROCESSES.forEach(ServiceProcess::close);
         started.ifPresent(TestDatabase::close);
+        BANK.close();
     }
 
     @Test
@@ -170,6 +175,37 @@ class TransferServiceIT {
                     .isBetween(1L, 31L);
             assertThat(lease.isHeld()).isTrue();
         }
+    }
+
+    @Test
+    void anOperatorFindsAndFreesAHolderThatHangs() throws Exception {
+        database().openAccount(81, 100);
+        ServiceProcess hanging = PROCESSES.get(0);
+        ServiceProcess other = PROCESSES.get(1);
+        String id = UUID.randomUUID().toString();
+        String payout = """
+                {"id": "%s", "payer": 81, "amount": 10}""".formatted(id);
+        var first = hanging.post("/payouts", payout);
+        Eventually.until(LIMIT, () -> !BANK.keys.isEmpty());
+        assertThat(await(other.post("/payouts", payout)).statusCode()).isEqualTo(409);
+
+        String account = "\"name\":\"accounts/81\"";
+        String heldForSeconds = "\"heldFor\":\"PT([5-9]|[1-9][0-9])";
+        assertThat(await(other.get("/actuator/locks")).body())
+                .containsPattern(account + ",\"holder\":\"[^\"]+:" + hanging.pid() + "\"," + heldForSeconds);
+        assertThat(await(hanging.get("/actuator/locks?name=accounts/81")).body())
+                .containsPattern(
+                        account + ",\"permit\":1," + heldForSeconds + "[^}]+\"thread\":\"#[0-9]+ [^}]+http-nio");
+
+        String release = "/actuator/locks?name=accounts/81&name=transfers/" + id + "&name=bank";
+        assertThat(await(hanging.delete(release)).statusCode()).isEqualTo(405);
+        assertThat(await(other.delete(release)).body()).contains(account, id, "\"name\":\"bank");
+        assertThat(await(other.post("/payouts", payout)).statusCode()).isEqualTo(200);
+
+        BANK.answerFirstPayment();
+        assertThat(await(first).statusCode()).isIn(409, 500);
+        assertThat(BANK.keys).containsExactly(id, id);
+        assertThat(balance(81)).isEqualTo(90);
     }
 
     @Test

@@ -4,10 +4,12 @@ package io.polylock.micrometer;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.LongTaskTimer;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.Timer;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
 
 /** The meters of the locks that share one value of the tag {@code lock}. Thread-safe. */
 final class LockMeters {
@@ -18,6 +20,8 @@ final class LockMeters {
         TIMEOUT,
         FAILED
     }
+
+    private static final String OLDEST = "polylock.hold.oldest";
 
     private final MeterRegistry registry;
     private final String lock;
@@ -30,6 +34,13 @@ final class LockMeters {
                 .description("Leases that are held now")
                 .tag("lock", lock)
                 .register(registry);
+        // Another listener may share the registry, which warns of a gauge that is registered twice.
+        if (registry.find(OLDEST).tag("lock", lock).timeGauge() == null) {
+            TimeGauge.builder(OLDEST, active, TimeUnit.SECONDS, timer -> timer.max(TimeUnit.SECONDS))
+                    .description("Age of the oldest lease that is held now")
+                    .tag("lock", lock)
+                    .register(registry);
+        }
         this.held = new HeldLeases(active, registry.config().clock());
         // Registered before the first failure or loss, because Prometheus sees no increase in the first value of a
         // series.

@@ -12,8 +12,9 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
- * Reports the events of lock managers to a Micrometer registry, as six meters: {@code polylock.acquire},
- * {@code polylock.hold}, {@code polylock.hold.active}, {@code polylock.lost}, {@code polylock.renewal.age} and
+ * Reports the events of lock managers to a Micrometer registry, as seven meters: {@code polylock.acquire},
+ * {@code polylock.hold}, {@code polylock.hold.active}, {@code polylock.hold.oldest},
+ * {@code polylock.lost}, {@code polylock.renewal.age} and
  * {@code polylock.errors}.
  *
  * <pre>{@code

@@ -65,6 +65,21 @@ class PolylockMetricsTest {
     }
 
     @Test
+    void aGaugeHasTheAgeOfTheOldestLease() {
+        metrics.acquired(acquired("orders/1", 1));
+        clock.add(TTL);
+        metrics.acquired(acquired("orders/2", 2));
+        clock.add(SECOND);
+        var oldest = registry.get("polylock.hold.oldest").tag("lock", "orders").timeGauge();
+
+        assertThat(oldest.value(TimeUnit.SECONDS)).isEqualTo(31);
+        metrics.released(new Released("orders/1", ReleaseOutcome.RELEASED, TTL, 1));
+        assertThat(oldest.value(TimeUnit.SECONDS)).isEqualTo(1);
+        metrics.released(new Released("orders/2", ReleaseOutcome.RELEASED, SECOND, 2));
+        assertThat(oldest.value(TimeUnit.SECONDS)).isZero();
+    }
+
+    @Test
     void aCallIsTimedWithItsOutcome() {
         metrics.acquired(acquired("orders/1", 1));
         metrics.timedOut(new TimedOut("orders/2", SECOND.multipliedBy(2)));

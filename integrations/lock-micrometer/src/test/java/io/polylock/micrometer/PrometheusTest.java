@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 /** What Prometheus reads after every kind of event for 10,000 locks. */
 class PrometheusTest {
 
-    private static final Path DOCUMENT = Path.of(System.getProperty("polylock.root"), "docs", "observing.md");
+    private static final Path DOCUMENT = Path.of(System.getProperty("polylock.root"), "docs", "operations.md");
     private static final Pattern SERIES = Pattern.compile("polylock_[a-z_]+");
     private static final Duration SECOND = Duration.ofSeconds(1);
 
@@ -55,10 +55,10 @@ class PrometheusTest {
     }
 
     @Test
-    void tenThousandLocksNeedFewerThanFiftyLines() {
+    void tenThousandLocksNeedFewerThanSixtyLines() {
         assertThat(registry.scrape().lines().filter(line -> !line.contains("polylock_errors")))
                 .as("lines besides the counters that have no lock")
-                .hasSizeLessThan(50);
+                .hasSizeLessThan(60);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.polylock.spring;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockTimeoutException;
+import io.polylock.engine.internal.integration.SummarizedWarnings;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -30,13 +31,20 @@ import reactor.core.publisher.Mono;
 @ConditionalOnClass(ResponseStatusException.class)
 final class HttpStatusAutoConfiguration {
 
+    @Bean
+    @Fallback
+    static SummarizedWarnings polylockConflictLog() {
+        return new SummarizedWarnings();
+    }
+
     /** The answer has neither the message nor the cause, because they name locks, holders and servers. */
-    private static Optional<ResponseStatusException> answerFor(@Nullable Throwable failure) {
+    private static Optional<ResponseStatusException> answerFor(
+            @Nullable Throwable failure, SummarizedWarnings conflicts) {
         if (failure instanceof CompletionException || failure instanceof ExecutionException) {
-            return answerFor(failure.getCause());
+            return answerFor(failure.getCause(), conflicts);
         }
         if (failure != null && (failure instanceof LockTimeoutException || isRefusedClaim(failure))) {
-            LogFactory.getLog(Locked.class).debug("A request gets the status 409: " + failure.getMessage());
+            conflicts.warn("A request gets the status 409: " + failure.getMessage());
             return Optional.of(new ResponseStatusException(HttpStatus.CONFLICT, "The resource is in use."));
         }
         if (failure instanceof LockBackendException) {
@@ -61,10 +69,11 @@ final class HttpStatusAutoConfiguration {
         @Bean
         @Fallback
         HandlerExceptionResolver polylockExceptionResolver(
-                @Qualifier("handlerExceptionResolver") ObjectProvider<HandlerExceptionResolver> standard) {
+                @Qualifier("handlerExceptionResolver") ObjectProvider<HandlerExceptionResolver> standard,
+                SummarizedWarnings conflicts) {
             return (request, response, handler, failure) -> response.isCommitted()
                     ? null
-                    : answerFor(failure)
+                    : answerFor(failure, conflicts)
                             .map(answer -> standard.getIfAvailable(ResponseStatusExceptionResolver::new)
                                     .resolveException(request, response, handler, answer))
                             .orElse(null);
@@ -85,9 +94,9 @@ final class HttpStatusAutoConfiguration {
         @Bean
         @Fallback
         @Order(-1)
-        WebExceptionHandler polylockWebExceptionHandler() {
-            return (exchange, failure) ->
-                    Mono.error(answerFor(failure).map(Throwable.class::cast).orElse(failure));
+        WebExceptionHandler polylockWebExceptionHandler(SummarizedWarnings conflicts) {
+            return (exchange, failure) -> Mono.error(
+                    answerFor(failure, conflicts).map(Throwable.class::cast).orElse(failure));
         }
     }
 }

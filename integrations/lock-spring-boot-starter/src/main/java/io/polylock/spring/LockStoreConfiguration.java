@@ -15,6 +15,7 @@ import io.polylock.spring.internal.store.MongoOfApplication;
 import io.polylock.spring.internal.store.RedisOfApplication;
 import io.polylock.spring.internal.store.RedissonOfApplication;
 import io.polylock.spring.internal.support.PolylockProperties;
+import io.polylock.spring.internal.support.PolylockProperties.Store;
 import java.util.List;
 import javax.sql.DataSource;
 import org.redisson.api.RedissonClient;
@@ -48,6 +49,7 @@ final class LockStoreConfiguration {
         LockStore polylockRedissonStore(
                 ObjectProvider<RedissonClient> client, LockConnections connections, PolylockProperties properties) {
             return new LockStore(
+                    Store.REDISSON,
                     "the RedissonClient with lock-redisson",
                     List.of(RedissonClient.class),
                     () -> RedissonOfApplication.open(client.getObject(), connections, properties));
@@ -62,7 +64,7 @@ final class LockStoreConfiguration {
         @Bean
         LockStore polylockJdbcStore(
                 ObjectProvider<DataSource> dataSource, LockConnections connections, PolylockProperties properties) {
-            return new LockStore("the DataSource with lock-jdbc", List.of(DataSource.class), () -> {
+            return new LockStore(Store.JDBC, "the DataSource with lock-jdbc", List.of(DataSource.class), () -> {
                 DataSource application = dataSource.getObject();
                 JdbcLockBackend backend = JdbcLockBackend.of(
                                 connections.open(application), new JdbcOptions(properties.table()))
@@ -83,6 +85,7 @@ final class LockStoreConfiguration {
                 LockConnections connections,
                 PolylockProperties properties) {
             return new LockStore(
+                    Store.REDIS,
                     "the RedisConnectionFactory with lock-redis-simple",
                     List.of(RedisConnectionFactory.class),
                     () -> RedisOfApplication.of(factory.getObject()).open(connections, properties));
@@ -106,6 +109,7 @@ final class LockStoreConfiguration {
                 LockConnections connections,
                 PolylockProperties properties) {
             return new LockStore(
+                    Store.MONGODB,
                     "the MongoDatabaseFactory with lock-mongodb",
                     List.of(MongoDatabaseFactory.class, MongoClient.class),
                     () -> new MongoOfApplication(beans, environment, connections, properties).onFactory());
@@ -125,6 +129,7 @@ final class LockStoreConfiguration {
                 LockConnections connections,
                 PolylockProperties properties) {
             return new LockStore(
+                    Store.MONGODB,
                     "the MongoClient with lock-mongodb",
                     List.of(MongoClient.class),
                     () -> new MongoOfApplication(beans, environment, connections, properties).onClient());

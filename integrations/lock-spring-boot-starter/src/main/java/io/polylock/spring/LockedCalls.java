@@ -7,9 +7,9 @@ import io.polylock.spring.internal.call.LockedCall;
 import io.polylock.spring.internal.method.LockSettings;
 import io.polylock.spring.internal.method.LockedMethod;
 import io.polylock.spring.internal.method.LockedMethods;
+import io.polylock.spring.internal.support.PolylockProperties;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -33,15 +33,20 @@ public final class LockedCalls {
     private final LockedInterceptor interceptor;
     private final LockSettings settings;
 
-    LockedCalls(LockedInterceptor interceptor, Duration ttl) {
+    LockedCalls(LockedInterceptor interceptor, PolylockProperties properties) {
         this.interceptor = interceptor;
-        this.settings =
-                new LockSettings(ttl, Duration.ZERO, Optional.empty(), 1, LockMode.WRITE, LockSettings.Fencing.ON);
+        this.settings = new LockSettings(
+                properties.ttl(),
+                Duration.ZERO,
+                properties.maxHoldAbove(Duration.ZERO),
+                1,
+                LockMode.WRITE,
+                LockSettings.Fencing.ON);
         LockedMethods.expectLockedWork();
     }
 
     /**
-     * Runs work under all the locks, with the TTL of {@code polylock.ttl}. {@link CurrentLease} gives it the leases.
+     * Runs work under all the locks, with {@code polylock.ttl} and {@code polylock.max-hold}. {@link CurrentLease} gives it the leases.
      *
      * @param lockNames at least one
      * @param wait the longest time to wait for them

@@ -21,7 +21,9 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
+import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -74,6 +76,19 @@ final class OptionalConfiguration {
         @ConditionalOnMissingBean(name = "polylockHealthIndicator")
         HealthIndicator polylockHealthIndicator(ObjectProvider<LockManager> managers, PolylockProperties properties) {
             return new PolylockHealthIndicator(managers, properties.answerWithin());
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass({Endpoint.class, ConditionalOnAvailableEndpoint.class})
+    @ConditionalOnSingleCandidate(LockManager.class)
+    static class Actuator {
+
+        @Bean
+        @ConditionalOnMissingBean
+        @ConditionalOnAvailableEndpoint
+        LocksEndpoint polylockLocksEndpoint(LockManager manager, PolylockProperties properties) {
+            return new LocksEndpoint(manager, properties.answerWithin());
         }
     }
 

@@ -48,6 +48,7 @@ import org.springframework.util.ClassUtils;
     LateConfiguration.Registrar.class,
     OptionalConfiguration.OnTransactions.class,
     OptionalConfiguration.HealthCheck.class,
+    OptionalConfiguration.Actuator.class,
     OptionalConfiguration.HiddenPassword.class,
     OptionalConfiguration.ShedLock.class
 })

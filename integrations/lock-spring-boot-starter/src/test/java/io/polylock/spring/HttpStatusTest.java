@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.polylock.LockBackendException;
 import io.polylock.LockTimeoutException;
 import io.polylock.jdbc.ClaimRefusedException;
+import io.polylock.servers.LogCapture;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.logging.Level;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.BeanUtils;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -40,7 +42,7 @@ class HttpStatusTest {
     static class Orders {
         @GetMapping("/taken")
         void taken() {
-            throw new LockTimeoutException("secret", Duration.ZERO, Optional.empty(), Optional.empty());
+            throw new LockTimeoutException("secret", Duration.ZERO, Optional.empty(), Optional.of("web-7"));
         }
 
         @GetMapping("/refused")
@@ -76,6 +78,25 @@ class HttpStatusTest {
         });
         runner.withBean(OwnHandler.class)
                 .run(context -> assertThat(mvcStatus(context, "/taken")).isEqualTo(423));
+    }
+
+    @Test
+    void manyConflictsAreLoggedAsTheFirstAndASummary() {
+        try (LogCapture log = LogCapture.of(Level.WARNING)) {
+            new WebApplicationContextRunner()
+                    .withConfiguration(STARTER)
+                    .withUserConfiguration(DelegatingWebMvcConfiguration.class, Orders.class)
+                    .run(context -> {
+                        for (int i = 0; i < 20; i++) {
+                            assertThat(mvcStatus(context, "/taken")).isEqualTo(409);
+                        }
+                    });
+
+            assertThat(log.messages().stream().filter(line -> line.contains("status 409: lock 'secret'")))
+                    .hasSizeBetween(2, 4)
+                    .allMatch(line -> line.contains("held by web-7"))
+                    .anyMatch(line -> line.contains("more like it"));
+        }
     }
 
     @Test

@@ -76,7 +76,16 @@ class StoreSelectionTest {
 
         both.run(context -> assertThat(context.getStartupFailure())
                 .rootCause()
-                .hasMessageContainingAll("the RedissonClient with lock-redisson", "the DataSource with lock-jdbc"));
+                .hasMessageContainingAll(
+                        "the RedissonClient with lock-redisson",
+                        "the DataSource with lock-jdbc",
+                        "polylock.store=jdbc"));
+        both.withPropertyValues("polylock.store=jdbc", "polylock.fence=true")
+                .run(context -> assertThat(context).hasNotFailed());
+        both.withPropertyValues("polylock.store=mongodb")
+                .run(context -> assertThat(context.getStartupFailure())
+                        .rootCause()
+                        .hasMessageContaining("no store for its locks that fits polylock.store=mongodb"));
         both.withPropertyValues("polylock.url=memory:StoreSelectionTest")
                 .run(context -> assertThat(context).hasNotFailed());
     }
@@ -87,7 +96,10 @@ class StoreSelectionTest {
                 .withBean(
                         LockStore.class,
                         () -> new LockStore(
-                                "another store", List.of(), () -> LockBackend.open(BackendUrl.parse("memory:other"))))
+                                PolylockProperties.Store.REDIS,
+                                "another store",
+                                List.of(),
+                                () -> LockBackend.open(BackendUrl.parse("memory:other"))))
                 .withPropertyValues("polylock.fence=true")
                 .run(context -> assertThat(Application.isFree(context.getBean(LockManager.class), "a"))
                         .isTrue());
@@ -203,6 +215,42 @@ class StoreSelectionTest {
                 .withBean(Job.class)
                 .run(context -> assertThat(context.getBean(Job.class).remaining())
                         .isBetween(Duration.ofMinutes(50), Duration.ofHours(1)));
+    }
+
+    static class Hanging {
+        @Locked("default")
+        public Duration withDefault() {
+            return CurrentLease.get().remaining();
+        }
+
+        @Locked(value = "own", maxHold = "20s")
+        public Duration withOwn() {
+            return CurrentLease.get().remaining();
+        }
+
+        @Locked(value = "job", minHold = "10s")
+        public Duration withMinHold() {
+            return CurrentLease.get().remaining();
+        }
+    }
+
+    @Test
+    void thePropertyIsTheDefaultMaximumHold() {
+        runner.withPropertyValues("polylock.url=memory:StoreSelectionTest-hold", "polylock.max-hold=5s")
+                .withBean(Hanging.class)
+                .run(context -> {
+                    Hanging methods = context.getBean(Hanging.class);
+                    Duration five = Duration.ofSeconds(5);
+                    assertThat(methods.withDefault()).isLessThanOrEqualTo(five);
+                    assertThat(methods.withOwn()).isBetween(five.multipliedBy(2), five.multipliedBy(4));
+                    assertThat(methods.withMinHold()).isBetween(five, five.multipliedBy(2));
+                    assertThat(context.getBean(LockedCalls.class)
+                                    .call(
+                                            List.of("a"),
+                                            five,
+                                            () -> CurrentLease.get().remaining()))
+                            .isLessThanOrEqualTo(five);
+                });
     }
 
     @Test

@@ -5,6 +5,7 @@ import io.polylock.DistributedLock;
 import io.polylock.Leases;
 import io.polylock.LockHolder;
 import io.polylock.LockManager;
+import io.polylock.ManagerState;
 import io.polylock.ThreadLocks;
 import io.polylock.engine.internal.common.LockOptions;
 import io.polylock.engine.internal.integration.ThreadHolds;
@@ -66,6 +67,11 @@ public class DefaultLockManager implements LockManager {
     @Override
     public void ping(Duration answerWithin) {
         engine.ping(answerWithin);
+    }
+
+    @Override
+    public ManagerState describe() {
+        return engine.describe();
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockHolder;
 import io.polylock.LossCause;
 import io.polylock.ManagerOptions;
+import io.polylock.ManagerState;
 import io.polylock.engine.internal.acquire.AcquireAttempt;
 import io.polylock.engine.internal.acquire.CallContext;
 import io.polylock.engine.internal.acquire.FirstConnection;
@@ -15,6 +16,7 @@ import io.polylock.engine.internal.common.EngineSettings;
 import io.polylock.engine.internal.common.Slot;
 import io.polylock.engine.internal.concurrent.BlockingTask;
 import io.polylock.engine.internal.concurrent.Interrupts;
+import io.polylock.engine.internal.concurrent.VirtualCallers;
 import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.leader.Candidates;
 import io.polylock.engine.internal.lease.LeaseExtender;
@@ -23,6 +25,7 @@ import io.polylock.engine.internal.lifecycle.LeaseFactory;
 import io.polylock.engine.internal.lifecycle.LeaseReleaser;
 import io.polylock.engine.internal.lifecycle.ManagerLifecycle;
 import io.polylock.engine.internal.queue.WaitQueues;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.engine.internal.support.Stripes;
 import io.polylock.internal.Checks;
@@ -37,6 +40,7 @@ import io.polylock.spi.ReadLeases;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /** Assembles the parts of a lock manager on one backend, and closes them. Also sends the requests that create no lease. Thread-safe. */
@@ -104,6 +108,12 @@ public final class Engine {
         firstConnection.answered();
     }
 
+    public ManagerState describe() {
+        VirtualCallers callers = context.virtualCallers();
+        return Futures.resultOf(callers.awaitEnd(
+                callers.start(() -> CompletableFuture.completedFuture(lifecycle.describe())), () -> {}));
+    }
+
     public Optional<LockHolder> holder(LockName name) {
         try {
             return firstConnection.run(Duration.ZERO, _ -> inspect(name)).map(holder -> lockHolder(name, holder));
@@ -145,7 +155,8 @@ public final class Engine {
     }
 
     private static LockHolder lockHolder(LockName name, Holder holder) {
-        return new LockHolder(name.value(), holder.label(), holder.remaining(), holder.fencingToken());
+        return new LockHolder(
+                name.value(), holder.label(), holder.remaining(), holder.fencingToken(), holder.heldFor());
     }
 
     public boolean hasReadLeases() {

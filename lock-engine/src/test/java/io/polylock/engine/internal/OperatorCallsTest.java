@@ -8,12 +8,14 @@ import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.LockBackendException;
 import io.polylock.LockHolder;
+import io.polylock.LockTimeoutException;
 import io.polylock.LossCause;
 import io.polylock.memory.MemoryStore.Network;
 import io.polylock.spi.Inspection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -86,7 +88,28 @@ class OperatorCallsTest {
                         EngineFixture.NAME,
                         Optional.of("me"),
                         Optional.of(EngineFixture.TTL.minusSeconds(1)),
-                        lease.fencingToken()));
+                        lease.fencingToken(),
+                        Optional.of(Duration.ofSeconds(1))));
+    }
+
+    @Test
+    void aTimeoutHasTheAgeOfTheHolder() throws TimeoutException {
+        var _ = engineFixture.acquireByOtherClient(Duration.ofHours(1));
+        engineFixture.clock.advance(Duration.ofMinutes(2));
+        assertThat(timeoutAfter(Duration.ofSeconds(3)).heldFor()).contains(Duration.ofSeconds(123));
+
+        var _ = engineFixture.manager.revoke(EngineFixture.NAME);
+        Lease own = engineFixture.acquire();
+        engineFixture.clock.advance(Duration.ofMinutes(1));
+        assertThat(timeoutAfter(Duration.ofSeconds(3)))
+                .hasMessageEndingWith("it was acquired 63.0 s ago")
+                .returns(Optional.of(Duration.ofSeconds(63)), LockTimeoutException::heldFor);
+        assertThat(own.isHeld()).isTrue();
+    }
+
+    private LockTimeoutException timeoutAfter(Duration wait) throws TimeoutException {
+        return (LockTimeoutException) engineFixture.failureOf(
+                () -> engineFixture.manager.lock(EngineFixture.NAME).acquire(wait));
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.polylock.spi.Holder;
 import io.polylock.spi.LockName;
 import io.polylock.spi.Ownership;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -87,6 +88,14 @@ public final class LockReplies {
             return new Holder(name, owner, Optional.of(label.orElse(grant.group(3))), remaining(millis), token);
         }
         return new Holder(name, owner, label, remaining(millis), OptionalLong.empty());
+    }
+
+    /** Translates the reply to TIME into microseconds since 1970. */
+    public static long micros(@Nullable Object time, String serverName) {
+        if (!(time instanceof List<?> parts && parts.size() == 2)) {
+            throw RequestFailures.answeredWith(serverName, "a time that is not two numbers");
+        }
+        return number(parts.get(0), serverName) * 1_000_000 + number(parts.get(1), serverName);
     }
 
     public static long token(@Nullable Object reply, String serverName) {

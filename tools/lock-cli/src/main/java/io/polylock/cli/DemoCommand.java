@@ -5,6 +5,7 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
+import io.polylock.command.UrlArgument;
 import io.polylock.servers.LockServer;
 import io.polylock.spi.BackendUrl;
 import java.io.IOException;
@@ -66,9 +67,10 @@ final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--url",
             paramLabel = "URL",
+            converter = UrlArgument.class,
             description =
                     "Use this store, such as redis://localhost:6379, and start none. The demo uses one lock there,"
-                            + " named polylock-demo/...")
+                            + " named polylock-demo/... " + UrlArgument.HELP)
     private Optional<String> url = Optional.empty();
 
     @Option(
@@ -100,6 +102,7 @@ final class DemoCommand implements Callable<Integer> {
         requireRange("--seconds", seconds, DemoOptions.SHORTEST_SECONDS, DemoOptions.LONGEST_SECONDS);
         picture.ifPresent(this::requireWritable);
         Logger.getLogger("").setLevel(Level.OFF); // the demo prints what matters
+        url = store.isPresent() ? url : UrlArgument.orVariable(url);
         if (url.isPresent()) {
             if (store.isPresent()) {
                 throw usageError("--backend starts a store and --url names one that runs: use only one of them");

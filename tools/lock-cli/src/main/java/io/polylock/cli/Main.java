@@ -3,6 +3,7 @@ package io.polylock.cli;
 
 import io.polylock.command.LockCommands;
 import io.polylock.command.MissingDriver;
+import io.polylock.internal.Checks;
 import io.polylock.tck.cli.TckCommand;
 import io.polylock.tck.cli.UsageErrorHandler;
 import picocli.CommandLine;
@@ -49,10 +50,13 @@ public final class Main implements Runnable {
         LockCommands.commandLine().getSubcommands().forEach(polylock::addSubcommand);
         return polylock.setColorScheme(Help.defaultColorScheme(ansi()))
                 .setCaseInsensitiveEnumValuesAllowed(true)
+                .setUseSimplifiedAtFiles(true)
                 .setParameterExceptionHandler(
                         (e, args) -> new UsageErrorHandler().handleParseException(MissingDriver.explain(e), args))
                 .setExecutionExceptionHandler((e, line, parsed) -> {
-                    line.getErr().println(e instanceof CommandFailure ? e.getMessage() : "polylock failed: " + e);
+                    String text =
+                            e instanceof CommandFailure ? String.valueOf(e.getMessage()) : "polylock failed: " + e;
+                    text.lines().map(Checks::printable).forEach(line.getErr()::println);
                     return CommandLine.ExitCode.SOFTWARE;
                 });
     }

@@ -13,7 +13,7 @@ final class FlockOptions {
             "-[nsxev]*o[a-zA-Z]*|--close", "-o of flock is not needed: COMMAND inherits no descriptor of the lock",
             "-[nsxev]*F[a-zA-Z]*|--no-fork",
                     "-F of flock is not supported: polylock must keep running to renew the lock",
-            "-[nsxev]*u [^ :]+|--unlock", "-u needs a URL, and does not unlock as for flock: use 'polylock release'",
+            "-[nsxev]*u [^ :@]+|--unlock", "-u needs a URL, and does not unlock as for flock: use 'polylock release'",
             "-[nsxev]*c|--command", "-c must follow NAME, as for flock",
             "[0-9]+$", "COMMAND is missing: unlike flock, polylock cannot tie a lock to a file descriptor");
 

@@ -2,8 +2,10 @@
 package io.polylock.command;
 
 import io.polylock.spi.Holder;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -28,7 +30,11 @@ final class HolderJson {
                 + ", \"holder\": " + holder.label().map(HolderJson::string).orElse("null")
                 + ", \"token\": " + token
                 + ", \"millisLeft\": "
-                + holder.remaining().map(left -> Long.toString(left.toMillis())).orElse("null") + "}";
+                + millis(holder.remaining()) + ", \"millisHeld\": " + millis(holder.heldFor()) + "}";
+    }
+
+    private static String millis(Optional<Duration> time) {
+        return time.map(known -> Long.toString(known.toMillis())).orElse("null");
     }
 
     private static String string(String text) {

@@ -10,7 +10,7 @@ import picocli.CommandLine.Help.Ansi;
 /** Shows locks as a table for persons. */
 final class HolderTable {
 
-    private static final List<String> HEADER = List.of("LOCK", "HOLDER", "TOKEN", "TIME LEFT");
+    private static final List<String> HEADER = List.of("LOCK", "HOLDER", "TOKEN", "TIME LEFT", "HELD FOR");
     private static final String GAP = "  ";
 
     private HolderTable() {}

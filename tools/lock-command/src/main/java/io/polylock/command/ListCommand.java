@@ -2,14 +2,13 @@
 package io.polylock.command;
 
 import io.polylock.LockManager;
+import io.polylock.engine.internal.integration.StoredLocks;
 import io.polylock.spi.Holder;
-import io.polylock.spi.Inspection;
 import io.polylock.spi.LockName;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -22,15 +21,15 @@ import picocli.CommandLine.Spec;
 /** The command {@code polylock ls}: shows the locks that are held. */
 @Command(
         name = "ls",
-        description = "Shows which process holds which lock, and the time until the lock ends if it is not renewed.",
+        description =
+                "Shows which process holds which lock and for how long, the oldest first. A holder that hangs is still renewed,"
+                        + " so look at its age and not at the time left.",
         footerHeading = "%nExit code:%n",
         footer = "  0, or 1 if the lock NAME is free, or 2 if the command failed.",
         exitCodeOnExecutionException = ExitCodes.FAILED,
         mixinStandardHelpOptions = true,
         versionProvider = LockCommands.Version.class)
 final class ListCommand implements Callable<Integer> {
-
-    private static final int PAGE = 500;
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -45,7 +44,7 @@ final class ListCommand implements Callable<Integer> {
             paramLabel = "NAME",
             converter = ArgumentText.class,
             arity = "0..1",
-            description = "Show only this lock.")
+            description = "Show only this lock, with all its permits.")
     private Optional<String> name = Optional.empty();
 
     @Override
@@ -53,13 +52,13 @@ final class ListCommand implements Callable<Integer> {
         Messages messages = store.openMessages();
         List<Holder> holders;
         try (LockManager locks = store.open()) {
-            Inspection inspection = StoreOptions.inspection(locks);
-            holders = name.map(only -> find(inspection, new LockName(only))).orElseGet(() -> findAll(inspection));
+            StoredLocks stored = StoredLocks.of(locks, StoreOptions.ANSWER_WITHIN);
+            holders = name.map(only -> stored.holdersOf(new LockName(only)))
+                    .orElseGet(() -> stored.list(Integer.MAX_VALUE).holders());
         }
         print(holders);
         if (holders.isEmpty()) {
-            messages.print(name.map(only -> "lock '" + HolderText.printable(only) + "' is free")
-                    .orElse("no lock is held"));
+            messages.print(name.map(only -> "lock '" + only + "' is free").orElse("no lock is held"));
         }
         return name.isPresent() && holders.isEmpty() ? ExitCodes.NO : 0;
     }
@@ -72,21 +71,5 @@ final class ListCommand implements Callable<Integer> {
             HolderTable.lines(holders, LockCommands.ansi()).forEach(out::println);
         }
         out.flush();
-    }
-
-    private static List<Holder> find(Inspection inspection, LockName name) {
-        return inspection.inspect(name, StoreOptions.ANSWER_WITHIN).stream().toList();
-    }
-
-    /** Reads all pages, which may contain a lock twice. */
-    private static List<Holder> findAll(Inspection inspection) {
-        TreeMap<String, Holder> holders = new TreeMap<>();
-        Optional<String> position = Optional.empty();
-        do {
-            Inspection.Page page = inspection.list(position, PAGE, StoreOptions.ANSWER_WITHIN);
-            page.holders().forEach(holder -> holders.put(holder.name(), holder));
-            position = page.next();
-        } while (position.isPresent());
-        return List.copyOf(holders.values());
     }
 }

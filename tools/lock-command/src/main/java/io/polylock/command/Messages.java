@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.command;
 
+import io.polylock.internal.Checks;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.time.Duration;
@@ -28,10 +29,13 @@ final class Messages {
         this.output = output;
     }
 
-    /** Prints a text. Its further lines, such as the SQL that creates a table, have no prefix. */
+    /** Prints a text without its control characters. Its further lines, such as the SQL that creates a table, have no prefix. */
     void print(String text) {
         output.execute(() -> {
-            err.println("polylock: " + text);
+            ("polylock: " + text.replace("\t", "    "))
+                    .lines()
+                    .map(Checks::printable)
+                    .forEach(err::println);
             err.flush();
         });
     }

@@ -2,6 +2,7 @@
 package io.polylock.command;
 
 import io.polylock.Lease;
+import io.polylock.internal.Checks;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -57,8 +58,7 @@ record Program(List<String> shell, List<String> arguments) {
             Matcher line = INTERPRETER.matcher(new String(content.readNBytes(FIRST_LINE), ArgumentText.ENCODING));
             if (line.lookingAt() && ArgumentText.isIntact(line.group(1)) && !new File(line.group(1)).exists()) {
                 throw failure(
-                        ExitCodes.NOT_FOUND,
-                        "needs '" + HolderText.printable(line.group(1)) + "', which was not found");
+                        ExitCodes.NOT_FOUND, "needs '" + Checks.printable(line.group(1)) + "', which was not found");
             }
         } catch (IOException unreadable) {
             // A binary runs without the right to read it.

@@ -2,6 +2,7 @@
 package io.polylock.command;
 
 import io.polylock.LockBackendException;
+import io.polylock.internal.Checks;
 import io.polylock.redlock.NodeStatus;
 import io.polylock.redlock.RedlockBackend;
 import io.polylock.spi.BackendUrl;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -31,6 +33,9 @@ final class QuorumCommand implements Runnable {
 
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(3);
 
+    private static final String URL =
+            "The URL that the clients use, such as redlock://h1:6379,h2:6379,h3:6379. " + UrlArgument.HELP;
+
     @Spec
     private @Nullable CommandSpec spec;
 
@@ -49,10 +54,8 @@ final class QuorumCommand implements Runnable {
             mixinStandardHelpOptions = true,
             versionProvider = LockCommands.Version.class)
     int status(
-            @Parameters(
-                            paramLabel = "URL",
-                            description = "The URL that the clients use, such as redlock://h1:6379,h2:6379,h3:6379.")
-                    String url) {
+            @Parameters(paramLabel = "URL", arity = "0..1", converter = UrlArgument.class, description = URL)
+                    Optional<String> url) {
         return withQuorum(url, this::show);
     }
 
@@ -70,13 +73,15 @@ final class QuorumCommand implements Runnable {
             footer = "Exit code: 0 if all nodes count; 1 if not; 2 if an option or a parameter is wrong.",
             mixinStandardHelpOptions = true,
             versionProvider = LockCommands.Version.class)
-    int init(@Parameters(paramLabel = "URL", description = "The URL that the clients use.") String url) {
+    int init(
+            @Parameters(paramLabel = "URL", arity = "0..1", converter = UrlArgument.class, description = URL)
+                    Optional<String> url) {
         return withQuorum(url, backend -> {
             try {
                 backend.initialise(ANSWER_WITHIN);
             } catch (LockBackendException | IllegalStateException refused) {
                 PrintWriter err = Objects.requireNonNull(spec).commandLine().getErr();
-                err.println("not initialised: " + refused.getMessage());
+                err.println(Checks.printable("not initialised: " + refused.getMessage()));
                 err.flush();
                 return CommandLine.ExitCode.SOFTWARE;
             }
@@ -84,11 +89,12 @@ final class QuorumCommand implements Runnable {
         });
     }
 
-    private int withQuorum(String url, ToIntFunction<RedlockBackend> action) {
+    private int withQuorum(Optional<String> url, ToIntFunction<RedlockBackend> action) {
         CommandLog.start(new Messages(Objects.requireNonNull(spec).commandLine().getErr()), CommandLog.Detail.WARNINGS);
         RedlockBackend backend;
         try {
-            backend = open(url);
+            backend = open(UrlArgument.orVariable(url)
+                    .orElseThrow(() -> new IllegalArgumentException("no quorum: pass its URL, or set POLYLOCK_URL")));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(Objects.requireNonNull(spec).commandLine(), String.valueOf(e.getMessage()));
         }
@@ -116,8 +122,8 @@ final class QuorumCommand implements Runnable {
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
         List<NodeStatus> nodes = backend.nodes(ANSWER_WITHIN);
         int width = nodes.stream().mapToInt(node -> node.node().length()).max().orElse(0);
-        nodes.forEach(node ->
-                out.println(node.node() + " ".repeat(width + 2 - node.node().length()) + state(node)));
+        nodes.forEach(node -> out.println(Checks.printable(
+                node.node() + " ".repeat(width + 2 - node.node().length()) + state(node))));
         long counting = nodes.stream()
                 .filter(node -> node.state() == NodeStatus.State.UP)
                 .count();

@@ -4,7 +4,6 @@ package io.polylock.command;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
 import io.polylock.spi.BackendUrl;
-import io.polylock.spi.Inspection;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,16 +24,14 @@ final class StoreOptions {
     /** A first request is repeated for 10 s. The manager starts a repetition only if its whole timeout fits into this time. */
     private static final Duration CONNECT_WITHIN = Duration.ofSeconds(10).plus(ANSWER_WITHIN);
 
-    private static final String VARIABLE = "POLYLOCK_URL";
-
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec spec;
 
     @Option(
             names = {"-u", "--url"},
             paramLabel = "URL",
-            description = "The store, such as redis://localhost:6379. The default is the environment variable "
-                    + VARIABLE + ", which the list of processes does not show.")
+            converter = UrlArgument.class,
+            description = "The store, such as redis://localhost:6379. " + UrlArgument.HELP)
     private Optional<String> url = Optional.empty();
 
     @Option(
@@ -55,10 +52,9 @@ final class StoreOptions {
 
     /** Opens a manager, which connects to the store only if the URL asks to create the table. */
     LockManager open() {
-        String text = url.or(() -> Optional.ofNullable(System.getenv(VARIABLE)))
-                .filter(given -> !given.isBlank())
-                .orElseThrow(() -> new ParameterException(
-                        line(), "no store: set " + VARIABLE + "=redis://localhost:6379, or use -u"));
+        String text = UrlArgument.orVariable(url)
+                .orElseThrow(() ->
+                        new ParameterException(line(), "no store: set POLYLOCK_URL=redis://localhost:6379, or use -u"));
         try {
             if (BackendUrl.parse(text).scheme().equals("memory")) {
                 throw new IllegalArgumentException(
@@ -73,12 +69,6 @@ final class StoreOptions {
         } catch (IllegalArgumentException e) {
             throw MissingDriver.explain(new ParameterException(line(), String.valueOf(e.getMessage()), e));
         }
-    }
-
-    /** Returns the operations that show and release locks. */
-    static Inspection inspection(LockManager locks) {
-        return locks.feature(Inspection.class)
-                .orElseThrow(() -> new IllegalArgumentException("this store cannot show its locks"));
     }
 
     private CommandLine line() {

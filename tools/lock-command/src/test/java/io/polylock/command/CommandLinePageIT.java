@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the examples of docs/command-line.md. */
+/** Runs the examples of docs/command-line.md and docs/scheduled-jobs.md. */
 @Tag("tools")
 class CommandLinePageIT {
 
@@ -33,12 +32,12 @@ class CommandLinePageIT {
     /** Values that differ in each run: hosts with process ids, fencing tokens and times. */
     private static final Pattern VALUE = Pattern.compile("[A-Za-z0-9.-]+:[0-9]+|[0-9.]+");
 
-    /** The programs of the examples for cron, systemd and Kubernetes. */
-    private static final List<String> PROGRAMS = List.of("pg_dump", "report", "migrate");
+    /** The programs of the examples for cron and systemd. */
+    private static final List<String> PROGRAMS = List.of("pg_dump", "report");
 
     /** The places of a command in these examples. */
     private static final Pattern SCHEDULED =
-            Pattern.compile("(?m)^(?:0 3 \\* \\* \\* |ExecStart=/usr/local/bin/|\\s*command: )(.*)$");
+            Pattern.compile("(?m)^(?:0 3 \\* \\* \\* |ExecStart=/usr/local/bin/)(.*)$");
 
     @TempDir
     private Path directory;
@@ -53,7 +52,7 @@ class CommandLinePageIT {
 
     @TestFactory
     Stream<DynamicTest> theSessionsPrintWhatThePageSays() {
-        return blocks("console")
+        return blocks("command-line.md", "console")
                 .map(session ->
                         DynamicTest.dynamicTest(session.lines().findFirst().orElseThrow(), () -> {
                             List<String> lines = session.lines().toList();
@@ -76,10 +75,10 @@ class CommandLinePageIT {
             Path file = Files.writeString(directory.resolve(program), "#!/bin/sh\necho \"$0 $*\"\n");
             assertThat(file.toFile().setExecutable(true)).isTrue();
         }
-        List<String> commands = Stream.of("crontab", "ini", "yaml")
-                .flatMap(CommandLinePageIT::blocks)
+        List<String> commands = Stream.of("crontab", "ini")
+                .flatMap(language -> blocks("scheduled-jobs.md", language))
                 .flatMap(block -> SCHEDULED.matcher(block).results())
-                .map(CommandLinePageIT::command)
+                .map(line -> line.group(1))
                 .toList();
 
         assertThat(commands).hasSameSizeAs(PROGRAMS);
@@ -90,14 +89,8 @@ class CommandLinePageIT {
         }
     }
 
-    /** Returns the command of a line. In YAML it is a list of strings. */
-    private static String command(MatchResult line) {
-        String text = line.group(1);
-        return text.startsWith("[") ? text.replaceAll("[\\[\\],]", "") : text;
-    }
-
-    private static Stream<String> blocks(String language) {
-        Path page = Path.of(System.getProperty("polylock.root"), "docs", "command-line.md");
+    private static Stream<String> blocks(String name, String language) {
+        Path page = Path.of(System.getProperty("polylock.root"), "docs", name);
         try {
             return BLOCK.matcher(Files.readString(page))
                     .results()

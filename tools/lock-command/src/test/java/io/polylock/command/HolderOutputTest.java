@@ -22,19 +22,20 @@ class HolderOutputTest {
             "0123456789",
             Optional.of("web-1:4711"),
             Optional.of(Duration.ofMillis(28_700)),
-            OptionalLong.of(1_796_082_336_604_407L));
+            OptionalLong.of(1_796_082_336_604_407L),
+            Optional.of(Duration.ofMinutes(5)));
 
     /** Written by another program, which may be hostile to terminals. */
     private static final Holder FOREIGN =
-            new Holder("a\"\\\033[2Jb", "0123456789", Optional.empty(), Optional.empty(), OptionalLong.empty());
+            new Holder("a\"\\\033[2Jb", "0123\u009b56789", Optional.empty(), Optional.empty(), OptionalLong.empty());
 
     @Test
     void theTableHasAlignedColumnsAndNoControlCharacters() {
         assertThat(HolderTable.lines(List.of(OURS, FOREIGN), Ansi.OFF))
                 .containsExactly(
-                        "LOCK      HOLDER           TOKEN             TIME LEFT",
-                        "backup    web-1:4711       1796082336604407  28 s",
-                        "a\"\\?[2Jb  owner 01234567…  -                 no end");
+                        "LOCK      HOLDER           TOKEN             TIME LEFT  HELD FOR",
+                        "backup    web-1:4711       1796082336604407  28 s       5 min",
+                        "a\"\\?[2Jb  owner 0123?567…  -                 no end     -");
         assertThat(HolderTable.lines(List.of(), Ansi.OFF)).isEmpty();
     }
 
@@ -47,8 +48,8 @@ class HolderOutputTest {
     void jsonHasNullForWhatIsUnknown() {
         assertThat(HolderJson.lines(List.of(OURS, FOREIGN)).collect(Collectors.joining("\n")))
                 .isEqualTo("""
-                        [{"lock": "backup", "holder": "web-1:4711", "token": 1796082336604407, "millisLeft": 28700},
-                         {"lock": "a\\"\\\\\\u001b[2Jb", "holder": null, "token": null, "millisLeft": null}]""");
+                        [{"lock": "backup", "holder": "web-1:4711", "token": 1796082336604407, "millisLeft": 28700, "millisHeld": 300000},
+                         {"lock": "a\\"\\\\\\u001b[2Jb", "holder": null, "token": null, "millisLeft": null, "millisHeld": null}]""");
         assertThat(HolderJson.lines(List.of())).containsExactly("[]");
     }
 }

@@ -74,17 +74,19 @@ class LockLossIT {
 
             String holder = "[^ ]+:" + running.pid();
             assertThat(polylock.run("ls").out())
-                    .matches("LOCK +HOLDER +TOKEN +TIME LEFT\nbackup +" + holder + " +[0-9]+ +" + TIME_LEFT + "\n");
+                    .matches("LOCK +HOLDER +TOKEN +TIME LEFT +HELD FOR\nbackup +" + holder + " +[0-9]+ +" + TIME_LEFT
+                            + " +[0-9.]+ s\n");
             Result json = polylock.run("ls", "backup", "--json");
             assertThat(json.out())
                     .as(json.err())
                     .matches("\\[\\{\"lock\": \"backup\", \"holder\": \"" + holder
-                            + "\", \"token\": [0-9]+, \"millisLeft\": [0-9]+}]\n");
+                            + "\", \"token\": [0-9]+, \"millisLeft\": [0-9]+, \"millisHeld\": [0-9]+}]\n");
 
             Result unanswered = polylock.run("release", "backup");
             assertThat(unanswered.code()).isEqualTo(1);
             assertThat(unanswered.out())
-                    .matches("lock 'backup' is held by " + holder + ", " + TIME_LEFT + " left. Take it away\\? .*");
+                    .matches("lock 'backup' is held by " + holder + " for [0-9.]+ s, " + TIME_LEFT
+                            + " left. Take it away\\? .*");
             Running asked = polylock.start(builder -> {}, "release", "backup");
             asked.write("y\n");
             assertThat(asked.result().code()).isZero();

@@ -407,4 +407,22 @@ class RunIT {
         assertThat(release.result().code()).isEqualTo(1);
         assertThat(OTHER_HOST.holder("asked")).isPresent();
     }
+
+    @Test
+    void aNameCoversItsPermitsAndReleaseTakesSeveralNames() throws InterruptedException {
+        Lease second = OTHER_HOST.lock("bank#permit-100").tryAcquire().orElseThrow();
+        Lease first = OTHER_HOST.lock("bank#permit-2").tryAcquire().orElseThrow();
+        Lease account = OTHER_HOST.lock("account").tryAcquire().orElseThrow();
+
+        assertThat(polylock.run("ls", "bank").out().lines().map(line -> line.substring(0, line.indexOf(' '))))
+                .containsExactly("LOCK", second.lockName(), first.lockName());
+        Running asked = polylock.start(builder -> {}, "release", "bank", "account");
+        asked.write("y\nn\ny\n");
+        assertThat(asked.result().code()).isEqualTo(1);
+        assertThat(Stream.of(second, first, account)
+                        .map(lease -> OTHER_HOST.holder(lease.lockName()).isPresent()))
+                .containsExactly(false, true, false);
+        assertThat(polylock.run("release", "--force", "bank").code()).isZero();
+        assertThat(polylock.run("ls", "bank").code()).isEqualTo(1);
+    }
 }

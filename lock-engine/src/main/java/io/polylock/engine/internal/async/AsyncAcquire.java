@@ -8,6 +8,7 @@ import io.polylock.engine.internal.acquire.AcquireSteps;
 import io.polylock.engine.internal.acquire.CallContext;
 import io.polylock.engine.internal.acquire.FirstConnection;
 import io.polylock.engine.internal.acquire.Progress;
+import io.polylock.engine.internal.common.CallingThread;
 import io.polylock.engine.internal.common.Slot;
 import io.polylock.engine.internal.concurrent.CallerLoader;
 import io.polylock.engine.internal.context.CallLane;
@@ -58,6 +59,7 @@ public final class AsyncAcquire {
             CompletableFuture<Lease> future,
             CallLane lane,
             Executor completer,
+            CallingThread thread,
             EventPublisher events,
             Predicate<LockBackendException> repeats,
             Function<Waiter, AcquireSteps> newSteps) {
@@ -117,6 +119,7 @@ public final class AsyncAcquire {
                 new CompletableFuture<>(),
                 calls.engine().asyncLane(),
                 completer,
+                CallingThread.current(),
                 calls.engine().eventPublisher(),
                 calls.firstConnection()::repeats,
                 newSteps);
@@ -131,6 +134,7 @@ public final class AsyncAcquire {
                 new CompletableFuture<>(),
                 calls.engine().asyncLane(),
                 Runnable::run,
+                CallingThread.UNKNOWN,
                 EventPublisher.NONE,
                 calls.firstConnection()::repeats,
                 newSteps);
@@ -144,6 +148,7 @@ public final class AsyncAcquire {
                 new CompletableFuture<>(),
                 calls.engine().virtualLane(),
                 Runnable::run,
+                CallingThread.UNKNOWN,
                 EventPublisher.NONE,
                 _ -> false,
                 newSteps);
@@ -319,7 +324,7 @@ public final class AsyncAcquire {
             return;
         }
         caller.completer.execute(() -> {
-            if (!caller.future.complete(lease)) {
+            if (!caller.future.complete(lease.acquiredBy(caller.thread))) {
                 releaseUnused(lease);
             }
         });

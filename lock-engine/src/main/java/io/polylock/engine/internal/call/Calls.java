@@ -8,6 +8,7 @@ import io.polylock.LockTimeoutException;
 import io.polylock.engine.internal.acquire.CallContext;
 import io.polylock.engine.internal.async.AsyncAcquire;
 import io.polylock.engine.internal.async.AsyncCall;
+import io.polylock.engine.internal.common.CallingThread;
 import io.polylock.engine.internal.common.LockOptions;
 import io.polylock.engine.internal.concurrent.Interruptible;
 import io.polylock.engine.internal.context.EngineContext;
@@ -70,12 +71,14 @@ public final class Calls {
     private List<LeaseHandle> await(LockName name, LockOptions options, Duration wait, Waiter.Origin origin)
             throws InterruptedException {
         long startNanos = context.nanoTime();
-        return blockingCalls.run(
+        List<LeaseHandle> leases = blockingCalls.run(
                 name,
                 wait,
                 options.minValidity(),
                 (time, waits) ->
                         asList(waits.forLock(name, options, time, origin.after(context.nanoTime() - startNanos))));
+        leases.forEach(lease -> lease.acquiredBy(CallingThread.current()));
+        return leases;
     }
 
     /** Passes a failure on as it is, because a stage would wrap it in an exception with a further stack trace. */
@@ -99,7 +102,10 @@ public final class Calls {
     public LeaseHandle acquireOnce(LockName name, LockOptions options, Duration wait, Waiter.Origin origin)
             throws InterruptedException {
         return publishingFailure(
-                name, EventPublisher.NONE, () -> blockingCalls.ownThread().await(name, options, wait, origin));
+                        name,
+                        EventPublisher.NONE,
+                        () -> blockingCalls.ownThread().await(name, options, wait, origin))
+                .acquiredBy(CallingThread.current());
     }
 
     /** Waits for the lock without blocking a thread. */

@@ -5,6 +5,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockException;
 import io.polylock.LockTimeoutException;
 import io.polylock.engine.internal.acquire.CallContext;
+import io.polylock.engine.internal.common.CallingThread;
 import io.polylock.engine.internal.common.Durations;
 import io.polylock.engine.internal.concurrent.Interruptible;
 import io.polylock.engine.internal.concurrent.Interrupts;
@@ -36,12 +37,14 @@ final class OrderedAcquire {
     private final List<AcquireRound.Lock> locks;
     private final CallTime time;
     private final Waits waits;
+    private final CallingThread thread;
     private final List<LeaseHandle> leases = new ArrayList<>();
     private final CompletableFuture<List<LeaseHandle>> result = new CompletableFuture<>();
 
     private int roundSize = AcquireRound.MOST_LOCKS;
 
-    OrderedAcquire(CallContext calls, List<AcquireRound.Lock> locks, CallTime time, Waits waits) {
+    OrderedAcquire(CallContext calls, List<AcquireRound.Lock> locks, CallTime time, Waits waits, CallingThread thread) {
+        this.thread = thread;
         this.calls = calls;
         this.context = calls.engine();
         this.locks = locks;
@@ -51,7 +54,6 @@ final class OrderedAcquire {
 
     /** Returns the leases in the order of the locks. */
     CompletableFuture<List<LeaseHandle>> start() {
-
         run(this::askForFreeLocks);
         return result;
     }
@@ -108,7 +110,7 @@ final class OrderedAcquire {
     }
 
     private Optional<Step> answered(AcquireRound.Result round, AcquireRound.Lock first, Waiter.Start start) {
-        leases.addAll(round.kept());
+        round.kept().forEach(lease -> leases.add(lease.acquiredBy(thread)));
         return Optional.of(new Step(releaseUnused(round.unused(), time.remaining()), () -> {
             time.roundEnded(round);
             if (waits.isInterrupted()) {
@@ -139,7 +141,7 @@ final class OrderedAcquire {
                 waits.forLock(lock.name(), lock.options(), time.restOfWait(), time.origin());
         return Optional.of(new Step(lease, () -> {
             try {
-                leases.add(Futures.resultOrInterrupt(lease));
+                leases.add(Futures.resultOrInterrupt(lease).acquiredBy(thread));
             } catch (LockException e) {
                 throw published(e);
             }

@@ -3,6 +3,7 @@ package io.polylock.engine.internal.call;
 
 import io.polylock.ReleaseOutcome;
 import io.polylock.engine.internal.acquire.CallContext;
+import io.polylock.engine.internal.common.CallingThread;
 import io.polylock.engine.internal.common.LockOptions;
 import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.lease.LeaseHandle;
@@ -39,13 +40,14 @@ public final class SeveralLocks {
                 .toList();
         LockName first = inOrder.getFirst().name();
         oneLock.requireRoom(first);
+        CallingThread thread = CallingThread.current();
         return oneLock.blockingCalls()
                 .run(
                         first,
                         wait,
                         Duration.ZERO,
                         (time, waits) ->
-                                new OrderedAcquire(calls, inOrder, new CallTime(context, time), waits).start());
+                                new OrderedAcquire(calls, inOrder, new CallTime(context, time), waits, thread).start());
     }
 
     /** Releases leases in their order. Continues in the background when missing answers have cost two timeouts. */

@@ -6,7 +6,9 @@ import io.polylock.LockBackendException;
 import io.polylock.LockException;
 import io.polylock.LockTimeoutException;
 import io.polylock.LossCause;
+import io.polylock.ManagerState;
 import io.polylock.ReleaseOutcome;
+import io.polylock.engine.internal.common.CallingThread;
 import io.polylock.engine.internal.common.LockOptions;
 import io.polylock.engine.internal.common.Slot;
 import io.polylock.engine.internal.context.EngineContext;
@@ -85,6 +87,7 @@ public final class ActiveLease {
     private volatile Optional<WeakReference<Lease>> handle = Optional.empty();
     private volatile boolean wasExtensionSent;
     private volatile Optional<Thread> holdingThread = Optional.empty();
+    private volatile CallingThread acquirer = CallingThread.UNKNOWN;
 
     public ActiveLease(
             EngineContext context,
@@ -116,6 +119,19 @@ public final class ActiveLease {
 
     void bindTo(Thread thread) {
         holdingThread = Optional.of(thread);
+    }
+
+    void acquiredBy(CallingThread thread) {
+        acquirer = thread;
+    }
+
+    /** Returns empty if the lease is over. */
+    public Optional<ManagerState.Held> describe() {
+        String name = slot.lockName().value();
+        return state.lasts()
+                ? Optional.of(
+                        new ManagerState.Held(name, slot.permit(), state.age(), fencingToken, acquirer.toString()))
+                : Optional.empty();
     }
 
     /** Returns whether the lease is held although the application has no reference to it, or its thread has ended. */

@@ -6,6 +6,7 @@ import io.polylock.LockException;
 import io.polylock.LockMode;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
+import io.polylock.engine.internal.common.CallingThread;
 import io.polylock.engine.internal.concurrent.CallerLoader;
 import io.polylock.engine.internal.concurrent.VirtualCallers;
 import io.polylock.engine.internal.integration.RenewableLease;
@@ -109,6 +110,12 @@ public final class LeaseHandle implements RenewableLease {
 
     public long id() {
         return lease.id();
+    }
+
+    /** Records the thread for the description of the manager. */
+    public LeaseHandle acquiredBy(CallingThread thread) {
+        lease.acquiredBy(thread);
+        return this;
     }
 
     /** Stops the renewals when a thread has ended, because no other thread can release this lease. */

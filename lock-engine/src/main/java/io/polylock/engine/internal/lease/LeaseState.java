@@ -222,6 +222,11 @@ public final class LeaseState {
                 now -> new Snapshot(now.phase, now.time, now.actions, now.lossCause.or(() -> cause), now.heldNanos));
     }
 
+    /** The time since the request that was granted. */
+    public Duration age() {
+        return Duration.ofNanos(time().clock().nanoTime() - startNanos);
+    }
+
     /** The time between the request that was granted and the end of the lease. */
     long heldNanos() {
         return snapshot().heldNanos;

@@ -2,7 +2,9 @@
 package io.polylock.engine.internal.lifecycle;
 
 import io.polylock.LockBackendException;
+import io.polylock.ManagerState;
 import io.polylock.engine.internal.lease.ActiveLease;
+import io.polylock.engine.internal.queue.Recipient;
 import io.polylock.engine.internal.queue.Waiter;
 import io.polylock.engine.internal.support.Stripes;
 import io.polylock.internal.Checks;
@@ -11,12 +13,14 @@ import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -165,6 +169,34 @@ public final class ManagerLifecycle {
         List<ActiveLease> leases = collect(stripe -> stripe.leases);
         leases.sort(Comparator.comparingLong(ActiveLease::id));
         return leases;
+    }
+
+    /** Leaves out the waiters that queue for single permits, because the calls on whose behalf they do so are counted. */
+    public ManagerState describe() {
+        List<ManagerState.Held> held = collect(stripe -> stripe.leases).stream()
+                .flatMap(lease -> lease.describe().stream())
+                .sorted(Comparator.comparing(ManagerState.Held::heldFor).reversed())
+                .toList();
+        List<Waiter> waiters = collect(stripe -> stripe.calls.keySet());
+        long now = clock.nanoTime();
+        Map<String, ManagerState.Waiting> waits = new TreeMap<>();
+        for (Waiter call : waiters) {
+            if (call.origin().recipient() instanceof Recipient.Call) {
+                String name = call.slot().lockName().value();
+                waits.merge(name, new ManagerState.Waiting(name, 1, call.timeOfCall(now)), ManagerLifecycle::together);
+            }
+        }
+        return new ManagerState(
+                held,
+                waits.values().stream()
+                        .sorted(Comparator.comparing(ManagerState.Waiting::longest)
+                                .reversed())
+                        .toList());
+    }
+
+    private static ManagerState.Waiting together(ManagerState.Waiting some, ManagerState.Waiting others) {
+        Duration longest = Collections.max(List.of(some.longest(), others.longest()));
+        return new ManagerState.Waiting(some.lockName(), some.calls() + others.calls(), longest);
     }
 
     private <T> List<T> collect(Function<Stripe, Collection<T>> part) {

@@ -149,7 +149,7 @@ public final class SlotSearch {
 
     /** Thread-safe. */
     public synchronized RuntimeException timeoutException(Waiter waiter, Duration waited) {
-        RuntimeException reason = timeoutReason.exception(waiter, waited, 0);
+        RuntimeException reason = timeoutReason.exception(waiter, waited, 0, context.nanoTime());
         if (options.hasPermits() && reason instanceof LockTimeoutException timeout) {
             return timeout.withReason(
                     isComplete ? allTaken(options) : "the wait ended before all permits were asked for");

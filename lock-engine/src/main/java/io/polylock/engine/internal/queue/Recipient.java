@@ -15,6 +15,15 @@ public interface Recipient {
     OptionalLong claim();
 
     static Recipient startedAt(long startNanos) {
-        return () -> OptionalLong.of(startNanos);
+        return new Call(startNanos);
+    }
+
+    /** A call that waits for itself. */
+    record Call(long startNanos) implements Recipient {
+
+        @Override
+        public OptionalLong claim() {
+            return OptionalLong.of(startNanos);
+        }
     }
 }

@@ -6,12 +6,14 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
 import io.polylock.engine.internal.queue.AttemptResult.Failed.Evidence;
 import io.polylock.engine.internal.queue.AttemptResult.Obstacle;
+import io.polylock.internal.Checks;
 import io.polylock.internal.DurationText;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReadLeases;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
 /**
@@ -21,6 +23,9 @@ import java.util.regex.Pattern;
 public final class TimeoutReason {
 
     private static final Pattern GROUP_LABEL = Pattern.compile("readers \\([0-9]+\\)");
+
+    /** A lock can change its holder without a signal, for example when it expires. */
+    private static final long INSPECTION_LASTS_NANOS = Duration.ofSeconds(10).toNanos();
 
     private boolean seenHeld;
     private Obstacle obstacle = Obstacle.OTHER_OWNER;
@@ -33,7 +38,8 @@ public final class TimeoutReason {
 
     private Optional<Duration> freeIn = Optional.empty();
     private Optional<String> holderLabel = Optional.empty();
-    private boolean inspected;
+    private OptionalLong inspectedNanos = OptionalLong.empty();
+    private OptionalLong heldSinceNanos = OptionalLong.empty();
     private Optional<AttemptResult.Failed> failed = Optional.empty();
 
     /**
@@ -80,7 +86,8 @@ public final class TimeoutReason {
 
     /** The lock may have another holder from now on. */
     void released() {
-        inspected = false;
+        inspectedNanos = OptionalLong.empty();
+        heldSinceNanos = OptionalLong.empty();
         inspectedObstacle = Optional.empty();
     }
 
@@ -89,21 +96,24 @@ public final class TimeoutReason {
         return obstacle == Obstacle.READER_LIMIT;
     }
 
-    /** Starts an inspection. Returns false if the holder was inspected before. */
-    boolean startInspection() {
-        boolean needed = !inspected;
-        inspected = true;
+    /** Starts an inspection. Returns false if the holder was inspected a short time ago. */
+    boolean startInspection(long nowNanos) {
+        boolean needed = inspectedNanos.isEmpty() || nowNanos - inspectedNanos.getAsLong() > INSPECTION_LASTS_NANOS;
+        inspectedNanos = needed ? OptionalLong.of(nowNanos) : inspectedNanos;
         return needed;
     }
 
-    void inspected(Holder holder, Obstacle shown) {
+    void inspected(Holder holder, Obstacle shown, long nowNanos) {
+        heldSinceNanos = holder.heldFor()
+                .map(age -> OptionalLong.of(nowNanos - Checks.saturatedNanos(age)))
+                .orElse(OptionalLong.empty());
         inspectedObstacle = Optional.of(shown);
         holderLabel = holder.label();
         freeIn = holder.remaining();
     }
 
     /** Creates a timeout if the lock was held by another owner, and a failure if the store did not answer. */
-    public RuntimeException exception(Waiter waiter, Duration waited, long grantsAhead) {
+    public RuntimeException exception(Waiter waiter, Duration waited, long grantsAhead, long nowNanos) {
         LockName name = waiter.slot().lockName();
         Optional<LockBackendException> failure = failed.map(AttemptResult.Failed::failure);
         boolean storeAnswered =
@@ -126,14 +136,17 @@ public final class TimeoutReason {
         if (inspectedObstacle.orElse(obstacle) == Obstacle.OWN_REQUEST) {
             return heldByOwnRequest(name);
         }
-        LockTimeoutException timeout = timeout(waiter, waited);
+        LockTimeoutException timeout = timeout(waiter, waited, nowNanos);
         failure.ifPresent(timeout::addSuppressed);
         return timeout;
     }
 
-    private LockTimeoutException timeout(Waiter waiter, Duration waited) {
+    private LockTimeoutException timeout(Waiter waiter, Duration waited, long nowNanos) {
         String name = waiter.slot().lockName().value();
         LockTimeoutException timeout = new LockTimeoutException(name, waited, freeIn, holderLabel);
+        if (heldSinceNanos.isPresent()) {
+            timeout = timeout.withHeldFor(Duration.ofNanos(nowNanos - heldSinceNanos.getAsLong()));
+        }
         if (!waiter.slot().isRead() || !seenHeld) {
             return timeout;
         }

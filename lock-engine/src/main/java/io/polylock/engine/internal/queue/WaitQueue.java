@@ -245,7 +245,7 @@ public final class WaitQueue {
         }
         waiter.finalCheckDone = true;
         headSchedule.askOnceMore(now);
-        return timeoutReason.startInspection() ? new WaitStep.Inspect(this) : nextStep(waiter, now);
+        return timeoutReason.startInspection(now) ? new WaitStep.Inspect(this) : nextStep(waiter, now);
     }
 
     /** Returns the readers that may ask now, which the caller must wake. */
@@ -414,8 +414,8 @@ public final class WaitQueue {
         planRemoval(NO_REMOVAL);
     }
 
-    RuntimeException timeoutException(Waiter waiter, Duration waited) {
-        RuntimeException failure = timeoutReason.exception(waiter, waited, grantsAhead(waiter));
+    RuntimeException timeoutException(Waiter waiter, Duration waited, long now) {
+        RuntimeException failure = timeoutReason.exception(waiter, waited, grantsAhead(waiter), now);
         if (failure instanceof LockTimeoutException timeout) {
             boolean isBehindWriter = waiter.slot().isRead() && isWriterFirst();
             String reason = "a waiting writer of this lock manager was ahead";

@@ -179,7 +179,7 @@ public final class WaitQueues {
 
     /** Reports the holder that {@link WaitStep.Inspect} has read, for the message of a timeout. */
     public synchronized void inspected(WaitQueue queue, Holder holder, AttemptResult.Obstacle obstacle) {
-        queue.timeoutReason.inspected(holder, obstacle);
+        queue.timeoutReason.inspected(holder, obstacle, now());
     }
 
     /** Ends a wait. Returns a lease that was handed over in the meantime, which the caller must release. */
@@ -257,7 +257,7 @@ public final class WaitQueues {
         }
         String name = waiter.slot().lockName().value();
         return queueOf(waiter)
-                .map(queue -> queue.timeoutException(waiter, waited))
+                .map(queue -> queue.timeoutException(waiter, waited, now()))
                 .orElseGet(() -> new LockTimeoutException(name, waited, Optional.empty(), Optional.empty()));
     }
 
@@ -270,6 +270,9 @@ public final class WaitQueues {
         LockTimeoutException timeout = ownLease.state().hasEndedWithin(overtime.longestNanos())
                 ? new LockTimeoutException(name, waited, Optional.empty(), Optional.of(label))
                 : LockTimeoutException.ofOwnLock(name, waited, remaining, label);
+        timeout = remaining.isZero()
+                ? timeout
+                : timeout.withHeldFor(ownLease.state().age());
         long grantsAhead =
                 queueOf(waiter).map(queue -> queue.grantsAhead(waiter)).orElse(0L);
         return TimeoutReason.afterOwnCalls(timeout, grantsAhead);

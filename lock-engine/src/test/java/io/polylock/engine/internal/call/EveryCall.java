@@ -86,6 +86,7 @@ public final class EveryCall implements Callable<Set<String>> {
             var _ = locks.feature(Inspection.class).orElseThrow().inspect(new LockName("a"), WAIT);
         }
         lock.tryAcquire().orElseThrow().close();
+        var _ = lock.tryCall(_ -> locks.describe());
         lock.withPermits(3).run(WAIT, _ -> {});
         lock.withMode(LockMode.READ).run(WAIT, _ -> {});
         locks.lock("minimum").withMinHold(SHORT).run(WAIT, _ -> {});

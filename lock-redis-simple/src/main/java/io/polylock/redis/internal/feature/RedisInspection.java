@@ -10,6 +10,7 @@ import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.ReplyParser;
 import io.polylock.redis.internal.script.ScriptCalls;
+import io.polylock.redissupport.internal.LockReplies;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.redissupport.internal.ScanPage;
@@ -21,6 +22,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Lists the locks of one Redis server and their holders. Thread-safe. */
 public final class RedisInspection implements Inspection {
@@ -81,10 +84,15 @@ public final class RedisInspection implements Inspection {
         if (reply.equals(ReplyValues.NOTHING)) {
             return Optional.empty();
         }
-        if (!(reply instanceof List<?> record && record.size() == 4)) {
+        if (!(reply instanceof List<?> record && record.size() == 5)) {
             throw RequestFailures.unexpected(executor.serverName(), reply);
         }
-        return Optional.of(ReplyParser.holder(name, record, ReplyValues.text(record.get(3)), executor.serverName()));
+        return Optional.of(holder(name, record, record.get(3), record.get(4)));
+    }
+
+    private Holder holder(LockName name, List<?> record, @Nullable Object companion, Object time) {
+        return ReplyParser.holder(name, record, ReplyValues.text(companion), executor.serverName())
+                .withAgeAt(LockReplies.micros(time, executor.serverName()));
     }
 
     /** The locks among the keys that a SCAN found. Other keys may have the same prefix. */
@@ -99,33 +107,25 @@ public final class RedisInspection implements Inspection {
         return locks;
     }
 
+    /** Reads the companions one by one if the server refuses a script on keys of several slots, as Redis Enterprise does. */
     private List<Holder> holders(List<FoundLock> locks, Deadline deadline) {
-        List<?> companions = companions(locks.stream().map(FoundLock::name).toList(), deadline);
-        List<Holder> holders = new ArrayList<>();
-        for (int i = 0; i < locks.size(); i++) {
-            FoundLock lock = locks.get(i);
-            holders.add(ReplyParser.holder(
-                    lock.name, lock.record, ReplyValues.text(companions.get(i)), executor.serverName()));
-        }
-        return holders;
-    }
-
-    /** Reads them one by one if the server refuses a script on keys of several slots, as Redis Enterprise does. */
-    private List<?> companions(List<LockName> names, Deadline deadline) {
         Object reply;
         try {
+            List<LockName> names = locks.stream().map(FoundLock::name).toList();
             reply = executor.run(calls.companions(names), QueueKind.ACQUIRE, deadline);
         } catch (LockBackendException e) {
-            if (names.size() == 1 || !String.valueOf(e.getMessage()).contains("CROSSSLOT")) {
+            if (locks.size() == 1 || !String.valueOf(e.getMessage()).contains("CROSSSLOT")) {
                 throw e;
             }
-            return names.stream()
-                    .flatMap(name -> companions(List.of(name), deadline).stream())
+            return locks.stream()
+                    .flatMap(lock -> holders(List.of(lock), deadline).stream())
                     .toList();
         }
-        if (!(reply instanceof List<?> companions && companions.size() == names.size())) {
+        if (!(reply instanceof List<?> companions && companions.size() == locks.size() + 1)) {
             throw RequestFailures.unexpected(executor.serverName(), reply);
         }
-        return companions;
+        return IntStream.range(0, locks.size())
+                .mapToObj(i -> holder(locks.get(i).name, locks.get(i).record, companions.get(i), companions.getLast()))
+                .toList();
     }
 }

@@ -209,11 +209,11 @@ public final class LockScripts {
               return false
             end
             local held = kind == 'string' and redis.call('get', lock_key)
-            local found = {kind, held, redis.call('pttl', lock_key), read(companion_key)}
+            local found = {kind, held, redis.call('pttl', lock_key), read(companion_key), redis.call('time')}
             """;
 
     public static final Script INSPECT = Script.of("""
-            -- Returns {type, value, remaining TTL in ms, companion}, or nil if the lock is free.
+            -- Returns {type, value, remaining TTL in ms, companion, time}, or nil if the lock is free.
             local lock_key, companion_key = KEYS[1], KEYS[2]
             """, LuaBlocks.READ, READ_HOLDER, "return found\n");
 
@@ -248,13 +248,14 @@ public final class LockScripts {
             """);
 
     public static final Script COMPANIONS = Script.of("""
-            -- Returns the values of several companions, in the order of their keys.
+            -- Returns the values of several companions, in the order of their keys, and then the time.
             local companion_keys = KEYS
             """, LuaBlocks.READ, """
             local companions = {}
             for i, key in ipairs(companion_keys) do
               companions[i] = read(key)
             end
+            companions[#companion_keys + 1] = redis.call('time')
             return companions
             """);
 

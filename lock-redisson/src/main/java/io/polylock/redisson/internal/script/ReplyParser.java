@@ -84,7 +84,7 @@ public final class ReplyParser {
             return Optional.empty();
         }
         if (!(reply instanceof List<?> found
-                && found.size() == 5
+                && found.size() == 6
                 && found.get(0) instanceof String type
                 && found.get(1) instanceof String owner
                 && found.get(2) instanceof Long millis
@@ -94,7 +94,8 @@ public final class ReplyParser {
         }
         Optional<String> label =
                 owner.isEmpty() ? Optional.of(foreignLabel(type)) : ReaderGroups.label(entries, millis);
-        return Optional.of(LockReplies.holder(name, owner, millis, companion, label));
+        return Optional.of(LockReplies.holder(name, owner, millis, companion, label)
+                .withAgeAt(LockReplies.micros(found.get(5), serverName)));
     }
 
     private static String foreignLabel(String type) {

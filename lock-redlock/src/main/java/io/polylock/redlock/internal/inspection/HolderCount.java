@@ -96,7 +96,8 @@ record HolderCount(Quorum quorum, Answers<Optional<Holder>> reports) {
                 remaining.size() < quorum.majority()
                         ? Optional.empty()
                         : Optional.of(remaining.get(quorum.majority() - 1)),
-                token(same));
+                token(same),
+                same.stream().flatMap(holder -> holder.heldFor().stream()).min(Comparator.naturalOrder()));
     }
 
     /** The token that a majority has stored. A single node may have stored one that was never confirmed. */

@@ -11,6 +11,8 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -47,12 +49,16 @@ public record StoredFormatScenario(LockBackend backend, String name) {
                 .inspect(new LockName(name), TestRequests.ANSWER_WITHIN)
                 .orElseThrow();
         Optional<String> label = Optional.of("worker-7");
-        assertEqual(new Holder(name, "01234567", label, holder.remaining(), OptionalLong.of(PAST_TOKEN)), holder);
+        OptionalLong token = OptionalLong.of(PAST_TOKEN);
+        assertEqual(new Holder(name, "01234567", label, holder.remaining(), token, holder.heldFor()), holder);
+        Duration age = Duration.between(Instant.EPOCH.plus(PAST_TOKEN, ChronoUnit.MICROS), Instant.now());
+        assertEqual(0L, holder.heldFor().orElseThrow().minus(age).toMinutes());
         assertAnHour(holder.remaining().orElseThrow());
         List<Holder> listed = inspection
                 .list(Optional.empty(), 10, TestRequests.ANSWER_WITHIN)
                 .holders();
         assertEqual(List.of(label), listed.stream().map(Holder::label).toList());
+        assertEqual(0L, listed.getFirst().heldFor().orElseThrow().minus(age).toMinutes());
     }
 
     /**

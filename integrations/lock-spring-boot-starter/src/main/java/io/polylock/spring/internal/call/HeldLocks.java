@@ -9,6 +9,7 @@ import io.polylock.LossCause;
 import io.polylock.engine.internal.integration.RenewableLease;
 import io.polylock.engine.internal.integration.ThreadHolds;
 import io.polylock.spring.Locked;
+import io.polylock.spring.ReleaseAfter;
 import io.polylock.spring.internal.method.LockSettings;
 import io.polylock.spring.internal.method.LockedMethod;
 import io.polylock.spring.internal.support.LockThreads;
@@ -95,6 +96,11 @@ public final class HeldLocks {
                     + "] for writing, but its caller or its transaction holds the lock for " + acquiredBy
                     + " with mode = READ, and two readers that wait to write would block each other: lock it for writing in"
                     + " the outermost method, or write after the reading method and its transaction have ended");
+        }
+        if (acquiredBy.releaseAfter() == ReleaseAfter.METHOD && call.method().releaseAfter() != ReleaseAfter.METHOD) {
+            throw new IllegalStateException(
+                    call.method() + " needs [" + name + "] until its writes are committed, but " + acquiredBy
+                            + " releases that lock when it ends: set releaseAfter = METHOD on both methods, or on neither");
         }
         int held = settingsOf(name).permits();
         int needed = call.settingsOf(name).permits();

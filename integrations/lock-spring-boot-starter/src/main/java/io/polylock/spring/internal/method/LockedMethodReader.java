@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
@@ -27,12 +28,16 @@ import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.expression.ParseException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.util.ClassUtils;
 
 /** Reads and checks {@link Locked} annotations when the application starts. */
 public final class LockedMethodReader {
 
     private static final String PROXY = "Spring intercepts only calls that go through its proxy";
+
+    /** The propagation of a method that runs without a transaction of its own. */
+    private static final String NO_TRANSACTION = "NOT_SUPPORTED";
 
     /** The smallest TTL with renewal. */
     private static final Duration SMALLEST_TTL = Duration.ofMillis(300);
@@ -69,17 +74,11 @@ public final class LockedMethodReader {
         if (ifLocked == IfLocked.SKIP) {
             checkSkippable(declaration.method(), description);
         }
-        if (releaseAfter == ReleaseAfter.OWN_TRANSACTION
-                && !(isPresent("org.springframework.transaction.TransactionDefinition")
-                        && TransactionAttributes.requiresNew(declaration))) {
-            throw new InvalidSetupException(
-                    "@Locked would release the lock of " + description + " before the commit of its caller",
-                    "add @Transactional(propagation = REQUIRES_NEW), or remove releaseAfter = OWN_TRANSACTION");
-        }
         try {
             List<DeclaredLock> locks =
                     annotations.stream().map(each -> lock(each, declaration)).toList();
             checkOverlaps(locks, declaration);
+            checkRelease(releaseAfter, locks, declaration);
             return new LockedMethod(
                     description,
                     LockedMethod.nameOf(locks, description),
@@ -108,6 +107,34 @@ public final class LockedMethodReader {
                     "give each of them the same " + attribute);
         }
         return different.getFirst();
+    }
+
+    /** Refuses a release that would come before the commit of what the lock guards. */
+    private void checkRelease(ReleaseAfter releaseAfter, List<DeclaredLock> locks, LockedDeclaration declaration) {
+        if (releaseAfter == ReleaseAfter.CALLER_TRANSACTION) {
+            return;
+        }
+        String propagation = isPresent("org.springframework.transaction.TransactionDefinition")
+                ? TransactionAttributes.propagation(declaration)
+                : NO_TRANSACTION;
+        String early = "@Locked would release the lock of " + declaration + " before the commit of its caller";
+        if (releaseAfter == ReleaseAfter.OWN_TRANSACTION && !propagation.equals("REQUIRES_NEW")) {
+            throw new InvalidSetupException(
+                    early, "add @Transactional(propagation = REQUIRES_NEW), or remove releaseAfter = OWN_TRANSACTION");
+        }
+        if (releaseAfter == ReleaseAfter.METHOD
+                && !Set.of(NO_TRANSACTION, "NEVER").contains(propagation)) {
+            throw new InvalidSetupException(
+                    "@Locked on " + declaration
+                            + " has releaseAfter = METHOD, but @Transactional on the method or its class gives it a transaction",
+                    "move the method to a class without @Transactional, or remove releaseAfter = METHOD");
+        }
+        if (releaseAfter == ReleaseAfter.METHOD
+                && locks.stream().anyMatch(lock -> lock.settings().guardsData())) {
+            throw new InvalidSetupException(
+                    early + ", although the lock guards data",
+                    "set fenced = false if it only limits calls to another system, or remove releaseAfter = METHOD");
+        }
     }
 
     private static void checkOverlaps(List<DeclaredLock> locks, LockedDeclaration declaration) {
@@ -142,7 +169,8 @@ public final class LockedMethodReader {
                     "ttl must be at least " + DurationText.exact(SMALLEST_TTL) + " but is " + DurationText.exact(ttl));
         }
         Duration minHold = duration(annotation.minHold()).orElse(Duration.ZERO);
-        Optional<Duration> maxHold = duration(annotation.maxHold());
+        Optional<Duration> maxHold =
+                duration(annotation.maxHold()).or(() -> properties.getObject().maxHoldAbove(minHold));
         checkHolds(minHold, maxHold);
         int permits =
                 resolve(annotation.permits()).map(LockedMethodReader::permits).orElse(1);
@@ -237,11 +265,14 @@ public final class LockedMethodReader {
 
     /** A class of its own, because the application may lack spring-tx. */
     private static final class TransactionAttributes {
-        static boolean requiresNew(LockedDeclaration declaration) {
+        static String propagation(LockedDeclaration declaration) {
             TransactionDefinition transaction = new AnnotationTransactionAttributeSource(false)
                     .getTransactionAttribute(declaration.annotatedMethod(), declaration.beanType());
-            return transaction != null
-                    && transaction.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+            return Stream.of(Propagation.values())
+                    .filter(each -> transaction != null && each.value() == transaction.getPropagationBehavior())
+                    .map(Propagation::name)
+                    .findFirst()
+                    .orElse(NO_TRANSACTION);
         }
     }
 }

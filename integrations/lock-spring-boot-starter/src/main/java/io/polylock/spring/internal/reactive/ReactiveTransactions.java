@@ -38,6 +38,9 @@ final class ReactiveTransactions {
     /** Emits the scope of the caller. Fails if the call would release a lock before the commit of that scope. */
     static Mono<TransactionScope> callerOf(LockedCall call) {
         return Mono.deferContextual(context -> scope().map(caller -> {
+            if (call.method().releaseAfter() == ReleaseAfter.METHOD) {
+                return TransactionScope.NONE;
+            }
             if (SubscriberLeases.of(context).missing(call).isEmpty()) {
                 return new TransactionScope(caller.kind(), Set.of(), List.of()); // An outer call has checked the rest.
             }
@@ -60,7 +63,8 @@ final class ReactiveTransactions {
 
     /** Warns if the method has added callbacks to a scope of its caller that outlasts the call. */
     static Mono<Void> checkAfterMethod(LockedCall call, TransactionScope caller) {
-        return scope().filter(scope -> scope.kind() == TransactionScope.Kind.WITHOUT_TRANSACTION)
+        return scope().filter(scope -> scope.kind() == TransactionScope.Kind.WITHOUT_TRANSACTION
+                        && call.method().releaseAfter() != ReleaseAfter.METHOD)
                 .map(scope -> scope.without(caller))
                 .filter(TransactionScope::hasCallbacks)
                 .doOnNext(scope -> call.warnOfEarlyRelease(

@@ -9,12 +9,13 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.support.InvalidSetupException;
 import io.polylock.spring.internal.support.PolylockProperties;
+import io.polylock.spring.internal.support.PolylockProperties.Store;
 import io.polylock.spring.internal.support.RetentionProperty;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanFactory;
@@ -43,7 +44,8 @@ public final class LockManagerOpener {
             ReopeningBackend backend = beans.getBean(StoreLifecycle.class)
                     .open(
                             url.isEmpty()
-                                    ? onlyOne(forLocks(stores, properties)).backend()
+                                    ? onlyOne(forLocks(stores, properties), properties.store())
+                                            .backend()
                                     : () -> LockBackend.open(properties.applyTo(url, retention)));
             manager = LockManager.of(backend, options);
             if (ClassUtils.isPresent("io.polylock.jdbc.JdbcLockBackend", LockManagerOpener.class.getClassLoader())) {
@@ -74,19 +76,27 @@ public final class LockManagerOpener {
         }
     }
 
-    /** An application may have lock-jdbc for the fence alone. */
     private static List<LockStore> forLocks(List<LockStore> stores, PolylockProperties properties) {
+        if (properties.store() != Store.AUTO) {
+            return stores.stream()
+                    .filter(store -> store.kind() == properties.store())
+                    .toList();
+        }
+        // An application may have lock-jdbc for the fence alone.
         return properties.fence() && stores.size() > 1
-                ? stores.stream()
-                        .filter(store -> !store.connections().contains(DataSource.class))
-                        .toList()
+                ? stores.stream().filter(store -> store.kind() != Store.JDBC).toList()
                 : stores;
     }
 
-    private static LockStore onlyOne(List<LockStore> stores) {
+    private static String valueOf(Store store) {
+        return "polylock.store=" + store.name().toLowerCase(Locale.ROOT);
+    }
+
+    private static LockStore onlyOne(List<LockStore> stores, Store wanted) {
         if (stores.isEmpty()) {
             throw new InvalidSetupException(
-                    "Polylock has no store for its locks",
+                    "Polylock has no store for its locks"
+                            + (wanted == Store.AUTO ? "" : " that fits " + valueOf(wanted)),
                     "set polylock.url, such as redis://localhost:6379, or memory:test in tests, or add the module that"
                             + " uses a connection of the application: lock-redis-simple with spring-boot-starter-data-redis,"
                             + " lock-jdbc with a DataSource, lock-redisson with a RedissonClient, lock-mongodb with a"
@@ -96,7 +106,9 @@ public final class LockManagerOpener {
             String found = stores.stream().map(LockStore::description).collect(Collectors.joining(", "));
             throw new InvalidSetupException(
                     "Polylock found more than one store for its locks (" + found + ")",
-                    "set polylock.url, or remove the modules that you do not need");
+                    stores.stream()
+                            .map(store -> valueOf(store.kind()))
+                            .collect(Collectors.joining(" or ", "set ", ", or set polylock.url")));
         }
         return stores.getFirst();
     }

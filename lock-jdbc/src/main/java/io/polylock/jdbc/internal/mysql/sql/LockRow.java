@@ -146,7 +146,8 @@ public record LockRow(
 
     public Holder holder() {
         String shown = isGroup() ? GroupFormat.label(readers, now) : label;
-        return new Holder(name, owner, Optional.of(shown), remaining(remainingMicros()), Holders.tokenIfValid(token));
+        return new Holder(name, owner, Optional.of(shown), remaining(remainingMicros()), Holders.tokenIfValid(token))
+                .withAgeAt(now);
     }
 
     /** Hides the owner token. */

@@ -76,14 +76,15 @@ public final class RowReader {
     public static Holder holder(ResultSet row) throws SQLException {
         String owner = row.getString("owner");
         return new Holder(
-                row.getString("name"),
-                owner,
-                Optional.of(
-                        GroupFormat.isGroup(owner)
-                                ? GroupFormat.label(owner, row.getLong("now"))
-                                : row.getString("label")),
-                remaining(row.getDouble("remaining")),
-                Holders.tokenIfValid(row.getLong("token")));
+                        row.getString("name"),
+                        owner,
+                        Optional.of(
+                                GroupFormat.isGroup(owner)
+                                        ? GroupFormat.label(owner, row.getLong("now"))
+                                        : row.getString("label")),
+                        remaining(row.getDouble("remaining")),
+                        Holders.tokenIfValid(row.getLong("token")))
+                .withAgeAt(row.getLong("now"));
     }
 
     /** Empty for a lease without an end, whose remaining seconds are infinite. */
