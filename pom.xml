@@ -129,7 +129,7 @@
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
     <!-- the tags that select tests: no suite, no installed server, and of the kit in real time only the rules for backends -->
-    <groups>none() | virtual-time | backend-rule &amp; !(containers | failover | long | mysql | mongodb)</groups>
+    <groups>none() | virtual-time | backend-rule &amp; !(containers | failover | long | mysql | mongodb | search)</groups>
   </properties>
 
   <dependencyManagement>

@@ -19,7 +19,8 @@ import java.util.function.Consumer;
  *   <li>Override {@link #heal} together with the first hook. The tests call it after each rule that used a hook.
  * </ol>
  *
- * <p>A method must return only when its effect is complete. The tests call one method at a time.
+ * <p>A method must return only when its effect is complete. The tests call one method at a time, except that they may call
+ * {@link #openWay} at any time after a rule has failed.
  */
 public interface FaultInjector {
 

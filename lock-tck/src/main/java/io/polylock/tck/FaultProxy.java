@@ -37,7 +37,8 @@ import java.util.function.Supplier;
  * }</pre>
  *
  * <p>The <em>next request</em> is the next one that contains the name of a lock of the tests, on any connection. Requests that open
- * a connection, keep it alive or subscribe to release signals always pass. Several faults apply to one request each, in the order in
+ * a connection, keep it alive or subscribe to release signals always pass. If the client of {@link #faults} hashes or encodes the names, the
+ * next request is its next message that differs from lock to lock. Several faults apply to one request each, in the order in
  * which they were set. Thread-safe.
  *
  * <p>The test kit has its own proxy because the rules hold one request or answer and deliver it later, which proxies for tests such
@@ -55,6 +56,7 @@ public final class FaultProxy implements AutoCloseable {
     private final Queue<Fault> pendingFaults = new ConcurrentLinkedQueue<>();
     private final Set<ProxyConnection> connections = ConcurrentHashMap.newKeySet();
     private final AtomicInteger lockRequests = new AtomicInteger();
+    private final HiddenNames hiddenNames = new HiddenNames();
     private volatile Optional<MessageHold> messageHold = Optional.empty();
 
     private FaultProxy(ServerSocket serverSocket, Supplier<SocketAddress> store, Supplier<RequestReader> readers) {
@@ -64,8 +66,7 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     /**
-     * Creates a proxy for any protocol in which each request contains the name of its lock in readable form. It does not work with
-     * TLS, compression or hashed names.
+     * Creates a proxy for any protocol without TLS.
      *
      * @param host the host of the store, which need not run yet
      * @param port the port of the store
@@ -111,6 +112,10 @@ public final class FaultProxy implements AutoCloseable {
     /** Returns the port of 127.0.0.1 at which the client reaches the store. */
     public int port() {
         return serverSocket.getLocalPort();
+    }
+
+    HiddenNames hiddenNames() {
+        return hiddenNames;
     }
 
     /** Returns the number of requests so far that concerned a lock. */
@@ -234,7 +239,8 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     /** Returns the fault that applies to a message, and counts the message if it concerns a lock. */
-    private Optional<Fault> faultOf(ProxyConnection connection, Kind kind, ByteArrayOutputStream message) {
+    private Optional<Fault> faultOf(ProxyConnection connection, Kind read, ByteArrayOutputStream message) {
+        Kind kind = hiddenNames.kindOf(read, message);
         if (messageHold.filter(hold -> hold.selects(connection, kind, message)).isPresent()) {
             return Optional.of(Fault.HOLD_REQUEST);
         }

@@ -10,6 +10,7 @@ import io.polylock.tck.internal.fixture.TckEnvironment;
 import io.polylock.tck.internal.harness.Harness;
 import io.polylock.tck.internal.harness.JUnitVersion;
 import io.polylock.tck.internal.harness.RunSummary;
+import io.polylock.tck.internal.harness.StoreLimits;
 import io.polylock.tck.internal.rules.failure.ConnectionFaultRules;
 import io.polylock.tck.internal.rules.failure.ErrorRules;
 import io.polylock.tck.internal.rules.failure.MessageRules;
@@ -44,8 +45,10 @@ import io.polylock.tck.internal.rules.manager.PermitRules;
 import io.polylock.tck.internal.rules.manager.WaitRules;
 import io.polylock.tck.internal.time.TestTime;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -74,6 +77,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * }</pre>
  *   <li>Override {@link #url}, {@link #createUnreachableBackend} and {@link #createBackendWithWrongPassword} for the rules about
  *       processes, unreachable stores and logins.
+ *   <li>Override {@link #expiryLag} if the store counts in whole seconds.
  *   <li>Override {@link #faults} for the rules about faults of the store and of its connections.
  *   <li>Override {@link #clock} if the store can take its time from a {@link io.polylock.memory.VirtualClock}: the rules then do
  *       not wait for real time.
@@ -99,6 +103,9 @@ public abstract class LockBackendTck {
 
     /** The key of the JUnit report entry that a rule publishes for each repetition. Its value is the reason. */
     public static final String REPEATED = RuleAttempts.REPEATED;
+
+    /** The key of the JUnit report entry for each guarantee that the backend lacks by the statements of its test harness. */
+    public static final String LACKS = StoreLimits.LACKS;
 
     private @Nullable TckEnvironment environment;
 
@@ -148,6 +155,28 @@ public abstract class LockBackendTck {
         return false;
     }
 
+    /**
+     * Returns how late the store may end a lock, at most 30 s. A store that counts in whole seconds, or has a smallest TTL, states here for how
+     * long a lock of 10 ms can last. The rules then wait that much longer for an expiry. A lock may still never end early. Zero by
+     * default.
+     */
+    protected Duration expiryLag() {
+        return Duration.ZERO;
+    }
+
+    /**
+     * Returns true if the fencing tokens are a counter of the store, such as the revision of etcd. They then need not follow a clock, or grow
+     * after a loss of data. False by default.
+     */
+    protected boolean hasCounterTokens() {
+        return false;
+    }
+
+    /** Returns true if a restart of the store may start the TTLs of its locks again, as that of etcd does. False by default. */
+    protected boolean restartExtendsTtls() {
+        return false;
+    }
+
     /** Returns the class path on which these processes find the backend; by default that of this JVM. */
     protected String classPath() {
         return System.getProperty("java.class.path");
@@ -194,11 +223,23 @@ public abstract class LockBackendTck {
                 connectionFaults(),
                 this::url,
                 this::isSingleHost,
+                limits(),
                 this::classPath,
                 this::createManager,
                 FeatureAbsentException::new,
                 NotVerifiedException::new);
-        return new TckEnvironment(harness, new TestTime(clock(), this::simulatedStall));
+        return new TckEnvironment(harness, new TestTime(clock(), expiryLag(), this::simulatedStall));
+    }
+
+    private StoreLimits limits() {
+        Set<StoreLimits.Limit> others = EnumSet.noneOf(StoreLimits.Limit.class);
+        if (hasCounterTokens()) {
+            others.add(StoreLimits.Limit.COUNTER_TOKENS);
+        }
+        if (restartExtendsTtls()) {
+            others.add(StoreLimits.Limit.RESTART_EXTENDS_TTLS);
+        }
+        return new StoreLimits(expiryLag(), others);
     }
 
     private TckEnvironment currentEnvironment() {

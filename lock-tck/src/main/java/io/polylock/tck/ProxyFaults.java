@@ -57,12 +57,21 @@ final class ProxyFaults implements FaultInjector {
 
     /**
      * Ends the rule as not verified if the proxy does not recognise the requests of every operation, because a fault would then apply
-     * to another request or to none. Ignores the results of the operations, because the rules check them.
+     * to another request or to none.
      */
     private static void requireReadable(FaultProxy proxy, LockBackend backend) {
+        if (!isReadable(proxy, backend)
+                && !(proxy.hiddenNames().learn(() -> isReadable(proxy, backend)) && isReadable(proxy, backend))) {
+            throw HarnessCapability.READABLE_CONNECTION.notOffered();
+        }
+    }
+
+    /** Sends each operation for a new lock. Ignores the results, because the rules check them. */
+    private static boolean isReadable(FaultProxy proxy, LockBackend backend) {
         LockRequest request = new LockRequest(
                 new LockName("tck/" + UUID.randomUUID()), OwnerToken.random(), "kit", TTL, ANSWER_WITHIN);
         List<Consumer<LockRequest>> operations = List.of(backend::tryAcquire, backend::renew, backend::release);
+        boolean areSeen = true;
         for (Consumer<LockRequest> operation : operations) {
             int before = proxy.lockRequests();
             try {
@@ -70,9 +79,8 @@ final class ProxyFaults implements FaultInjector {
             } catch (RuntimeException ignored) {
                 // the proxy has seen the request anyway
             }
-            if (proxy.lockRequests() == before) {
-                throw HarnessCapability.READABLE_CONNECTION.notOffered();
-            }
+            areSeen &= proxy.lockRequests() > before;
         }
+        return areSeen;
     }
 }

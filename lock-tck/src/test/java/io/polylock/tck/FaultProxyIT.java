@@ -5,6 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectNestedClass;
 
+import io.polylock.LockBackendException;
+import io.polylock.spi.LockName;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
+import io.polylock.spi.Ownership;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -12,8 +18,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
@@ -39,19 +43,37 @@ class FaultProxyIT {
         }
     }
 
-    /** A fault would otherwise apply to another request or to none. */
-    @ParameterizedTest
-    @ValueSource(strings = {"ACQUIRE", "RENEW", "RELEASE"})
-    void aProtocolThatHidesNamesIsNotVerified(String command) {
-        UnaryOperator<String> hashed =
-                line -> line.startsWith(command) ? line.replaceFirst("tck/.*", "" + line.hashCode()) : line;
+    /** The login of each connection must still pass, so that the fault meets the request. */
+    @Test
+    void theProxyFindsARequestWhoseNameIsHashed() {
+        UnaryOperator<String> hashed = line ->
+                line.replaceFirst("tck/.*", "" + line.replaceFirst(".* ", "").hashCode());
+        try (LineServer server = LineServer.start();
+                FaultInjector.Way way = FaultProxy.faults(
+                                () -> FaultProxy.to("127.0.0.1", server.port()),
+                                port -> new LineLockBackend(port, hashed))
+                        .openWay()) {
+            LockRequest request = new LockRequest(
+                    new LockName("tck/a"), OwnerToken.random(), "", Duration.ofMinutes(1), Duration.ofSeconds(30));
+            way.cutNextReply();
+
+            assertThatThrownBy(() -> way.backend().tryAcquire(request)).isInstanceOf(LockBackendException.class);
+            assertThat(way.backend().release(request)).isEqualTo(Ownership.HELD);
+        }
+    }
+
+    /** A fault could otherwise meet the handshake of a new connection. */
+    @Test
+    void anEncryptedProtocolIsNotVerified() {
+        UnaryOperator<String> encrypted =
+                line -> "\u0017\u0003\u0003" + line.replaceFirst("tck/.*", "" + line.hashCode());
         try (LineServer server = LineServer.start()) {
             FaultInjector faults = FaultProxy.faults(
-                    () -> FaultProxy.to("127.0.0.1", server.port()), port -> new LineLockBackend(port, hashed));
+                    () -> FaultProxy.to("127.0.0.1", server.port()), port -> new LineLockBackend(port, encrypted));
 
             assertThatThrownBy(faults::openWay)
                     .isInstanceOf(NotVerifiedException.class)
-                    .hasMessageContaining("a proxy can read the names of locks");
+                    .hasMessageContaining("without TLS");
         }
     }
 

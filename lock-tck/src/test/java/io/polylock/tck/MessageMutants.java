@@ -21,6 +21,39 @@ final class MessageMutants {
     static List<Mutant> all() {
         return List.of(
                 ofBackend(
+                        "Z07",
+                        "answers a release at once, and sends it in the background",
+                        "WAY-17",
+                        (correct, store) -> new DelegatingBackend(correct) {
+                            @Override
+                            public Ownership release(LockRequest request) {
+                                var _ = store.clock.fork(() -> correct.release(request));
+                                return Ownership.HELD;
+                            }
+                        }),
+                ofBackend(
+                        "Z08",
+                        "gives the next renewal the late answer to a release that has timed out",
+                        "WAY-18",
+                        (correct, store) -> new DelegatingBackend(correct) {
+                            private boolean hasUnreadAnswer;
+
+                            @Override
+                            public Ownership release(LockRequest request) {
+                                try {
+                                    return super.release(request);
+                                } catch (LockBackendException failure) {
+                                    hasUnreadAnswer = true;
+                                    throw failure;
+                                }
+                            }
+
+                            @Override
+                            public Ownership renew(LockRequest request) {
+                                return hasUnreadAnswer ? Ownership.HELD : super.renew(request);
+                            }
+                        }),
+                ofBackend(
                         "Z01",
                         "compares the owner token, and then releases by name",
                         "WAY-15",

@@ -55,6 +55,7 @@ class MutantsTest {
                         CapacityMutants.all(),
                         LeaderMutants.all(),
                         MessageMutants.all(),
+                        NameMutants.all(),
                         FaultMutants.all())
                 .flatMap(List::stream);
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
@@ -46,7 +47,8 @@ record RuleRun(TestExecutionResult result, List<String> repetitions) {
 
             @Override
             public void reportingEntryPublished(TestIdentifier test, ReportEntry entry) {
-                repetitions.add(entry.getKeyValuePairs().get(LockBackendTck.REPEATED));
+                Optional.ofNullable(entry.getKeyValuePairs().get(LockBackendTck.REPEATED))
+                        .ifPresent(repetitions::add);
             }
 
             @Override

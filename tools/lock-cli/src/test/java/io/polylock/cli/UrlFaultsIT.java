@@ -60,7 +60,7 @@ class UrlFaultsIT {
     void rulesWhoseRequestsTheProxyCannotReadAreNotVerified() {
         try (RedisServer server = RedisServer.start(RedisServerOptions.DEFAULTS.withTls(TestCertificates.create()))) {
             assertThat(run(server.url(), "ACQ-1,WAY-3,WAY-8"))
-                    .containsPattern("not verified {4}WAY-3 .*a proxy can read the names of locks")
+                    .containsPattern("not verified {4}WAY-3 .*a connection without TLS")
                     .endsWith("1 of 3 rules passed, and 2 were not verified.\n");
         }
     }

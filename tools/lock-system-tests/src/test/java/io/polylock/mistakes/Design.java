@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.mistakes;
 
+import io.polylock.spi.BackendUrl;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -14,6 +16,8 @@ enum Design {
     SQL_FOR_UPDATE(Store.POSTGRESQL),
     SQL_DELETE_EXPIRED_THEN_INSERT(Store.POSTGRESQL),
     SQL_READ_THEN_CONDITIONAL_WRITE(Store.POSTGRESQL),
+    ETCD_LEASES(Store.ETCD),
+    MEMCACHED_CAS(Store.MEMCACHED),
 
     // expiry
     NO_TTL(Store.REDIS, "ACQ-1", "its expiry is missing"),
@@ -94,12 +98,45 @@ enum Design {
     FAILED_COMMIT_IS_IGNORED(Store.POSTGRESQL, "WAY-17", "a failure must be thrown"),
     FAILED_COMMIT_IS_NOT_APPLIED(Store.POSTGRESQL, "WAY-17", "the outcome is UNKNOWN"),
 
+    // stores that count in whole seconds
+    ETCD_CLOCK_OF_THE_CLIENT(Store.ETCD, "PRO-7", "the clock of the store"),
+    ETCD_SECONDS_ROUNDED_DOWN(Store.ETCD, "EXP-1", "rounded down to seconds"),
+    ETCD_KEY_WITHOUT_LEASE(Store.ETCD, "ACQ-1", "its expiry is missing"),
+    ETCD_RENEWAL_BY_KEEP_ALIVE(Store.ETCD, "REN-1", "does not set the TTL of its request"),
+    ETCD_TOKEN_IS_THE_VERSION(Store.ETCD, "FEN-1", "fencing token"),
+    ETCD_DELETE_WITHOUT_OWNER(Store.ETCD, "ACQ-12", "a release must compare the owner token"),
+    MEMCACHED_SECONDS_ROUNDED_DOWN(Store.MEMCACHED, "EXP-1", "rounded down to seconds"),
+    MEMCACHED_SECONDS_ROUNDED_TO_ZERO(Store.MEMCACHED, "ACQ-1", "rounded down to 0 seconds"),
+    MEMCACHED_NO_SECOND_FOR_THE_TICK(Store.MEMCACHED, "EXP-1", "lacks a further second"),
+    MEMCACHED_LONG_TTL_IS_A_DATE(Store.MEMCACHED, "EXP-3", "more than 30 days as a date"),
+    MEMCACHED_SET_INSTEAD_OF_ADD(Store.MEMCACHED, "ACQ-1", "must require a free lock"),
+    MEMCACHED_DELETE_WITHOUT_OWNER(Store.MEMCACHED, "ACQ-12", "a release must compare the owner token"),
+    MEMCACHED_GET_THEN_DELETE(Store.MEMCACHED, "WAY-15", "the write itself must"),
+    MEMCACHED_GET_THEN_TOUCH(Store.MEMCACHED, "WAY-15", "the write itself must"),
+    MEMCACHED_TIMEOUT_IS_NOT_LOCKED(Store.MEMCACHED, "WAY-1", "throw"),
+    MEMCACHED_REUSE_AFTER_TIMEOUT(Store.MEMCACHED, "WAY-18", "gets the answer to the one before"),
+    MEMCACHED_RELEASE_WITH_NOREPLY(Store.MEMCACHED, "WAY-17", "does not wait for its answer"),
+    MEMCACHED_RELEASE_LEAVES_ITS_ANSWER(Store.MEMCACHED, "ACQ-1", "does not wait for its answer"),
+    MEMCACHED_BLANKS_BECOME_UNDERSCORES(Store.MEMCACHED, "INP-2", "replaces or drops characters"),
+    MEMCACHED_CRC_AS_KEY(Store.MEMCACHED, "INP-5", "the same CRC-32"),
+
     // durability
     UNLOGGED_TABLE(Store.POSTGRESQL, "STO-2", "has lost a lock");
 
     enum Store {
         REDIS,
-        POSTGRESQL
+        POSTGRESQL,
+        ETCD,
+        MEMCACHED;
+
+        /** A lease of etcd has at least 2 s, and is checked twice a second. On memcached, the backend adds two seconds for its ticks. */
+        Duration expiryLag() {
+            return switch (this) {
+                case REDIS, POSTGRESQL -> Duration.ZERO;
+                case ETCD -> Duration.ofMillis(3_500);
+                case MEMCACHED -> Duration.ofSeconds(4);
+            };
+        }
     }
 
     final Store store;
@@ -120,15 +157,23 @@ enum Design {
         this.hint = hint;
     }
 
-    static List<Design> correct() {
-        return Stream.of(values()).filter(design -> design.rule.isEmpty()).toList();
+    static List<Design> correct(Store... stores) {
+        return on(stores).filter(design -> design.rule.isEmpty()).toList();
     }
 
     /** Returns the mistakes that show without a fault of the server. */
-    static List<Design> mistakesForAUrl() {
-        return Stream.of(values())
+    static List<Design> mistakesForAUrl(Store... stores) {
+        return on(stores)
                 .filter(design -> !design.rule.isEmpty() && !design.rule.startsWith("STO"))
                 .toList();
+    }
+
+    private static Stream<Design> on(Store... stores) {
+        return Stream.of(values()).filter(design -> List.of(stores).contains(design.store));
+    }
+
+    static Design of(BackendUrl url) {
+        return valueOf(url.path().replace("/", ""));
     }
 
     String urlAt(int port) {

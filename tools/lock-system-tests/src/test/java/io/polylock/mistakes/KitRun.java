@@ -28,6 +28,10 @@ record KitRun(List<String> passed, Optional<String> failure) {
 
     /** @param rules a pattern for the ids of the rules */
     static KitRun of(String url, String rules) {
+        return of(PlainTck.class, url, rules);
+    }
+
+    static KitRun of(Class<? extends PlainTck> harness, String url, String rules) {
         List<String> passed = new CopyOnWriteArrayList<>();
         List<String> failures = new CopyOnWriteArrayList<>();
         CancellationToken stop = CancellationToken.create();
@@ -47,7 +51,7 @@ record KitRun(List<String> passed, Optional<String> failure) {
         };
         LauncherFactory.create()
                 .execute(LauncherDiscoveryRequestBuilder.request()
-                        .selectors(DiscoverySelectors.selectClass(PlainTck.class))
+                        .selectors(DiscoverySelectors.selectClass(harness))
                         .filters(selected, TagFilter.excludeTags("twenty-jvms"))
                         .enableImplicitConfigurationParameters(false)
                         .configurationParameter(PlainTck.URL_PARAMETER, url)

@@ -6,14 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.PostgresServerOptions;
 import io.polylock.servers.RedisServer;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,18 +25,6 @@ class MistakesIT {
     private static RedisServer redis;
     private static PostgresServer postgres;
 
-    private record Result(Design design, KitRun run) {
-
-        boolean namesTheMistake() {
-            return run.failedWith(design.hint);
-        }
-
-        @Override
-        public String toString() {
-            return design + ": " + run;
-        }
-    }
-
     @BeforeAll
     static void startServers() {
         redis = RedisServer.start();
@@ -59,22 +40,27 @@ class MistakesIT {
 
     @Test
     void aUrlIsEnoughToFailEachMistakeInEveryRun() throws Exception {
-        List<Result> results = run(repeated(Design.mistakesForAUrl()), design -> byUrl(design, design.rule));
+        List<Trial> results = run(
+                Trial.repeated(RUNS, Design.mistakesForAUrl(Design.Store.REDIS, Design.Store.POSTGRESQL)),
+                design -> byUrl(design, design.rule));
 
         assertThat(results).filteredOn(result -> !result.namesTheMistake()).isEmpty();
     }
 
     @Test
     void theHooksFailATableThatLosesItsRows() throws Exception {
-        List<Result> results =
-                run(repeated(List.of(Design.UNLOGGED_TABLE)), design -> new PlainHooks(design).run(design.rule));
+        List<Trial> results = run(
+                Trial.repeated(RUNS, List.of(Design.UNLOGGED_TABLE)),
+                design -> new PlainHooks(design).run(design.rule));
 
         assertThat(results).filteredOn(result -> !result.namesTheMistake()).isEmpty();
     }
 
     @Test
     void theFirstFailureOfTheWholeKitNamesTheMistake() throws Exception {
-        List<Result> results = run(Design.mistakesForAUrl(), design -> byUrl(design, KitRun.ALL_RULES));
+        List<Trial> results = run(
+                Design.mistakesForAUrl(Design.Store.REDIS, Design.Store.POSTGRESQL),
+                design -> byUrl(design, KitRun.ALL_RULES));
 
         assertThat(results).filteredOn(result -> !result.namesTheMistake()).isEmpty();
     }
@@ -97,7 +83,9 @@ class MistakesIT {
 
     @Test
     void eachCorrectDesignPassesWithAUrl() throws Exception {
-        assertThat(run(Design.correct(), design -> byUrl(design, KitRun.ALL_RULES)))
+        assertThat(run(
+                        Design.correct(Design.Store.REDIS, Design.Store.POSTGRESQL),
+                        design -> byUrl(design, KitRun.ALL_RULES)))
                 .allSatisfy(result -> {
                     assertThat(result.run().failure()).isEmpty();
                     assertThat(result.run().passed()).contains("WAY-15", "WAY-16", "WAY-17", "FLT-7", "PRO-7");
@@ -119,24 +107,7 @@ class MistakesIT {
         return KitRun.of(design.urlAt(design.store == Design.Store.REDIS ? redis.port() : postgres.port()), rules);
     }
 
-    private static List<Design> repeated(List<Design> designs) {
-        return Collections.nCopies(RUNS, designs).stream().flatMap(List::stream).toList();
-    }
-
-    private static List<Result> run(List<Design> designs, Function<Design, KitRun> kit) throws Exception {
-        List<Callable<Result>> runs = designs.stream()
-                .<Callable<Result>>map(design -> () -> new Result(design, kit.apply(design)))
-                .toList();
-        ExecutorService threads = Executors.newFixedThreadPool(AT_A_TIME);
-        try {
-            List<Result> results = new ArrayList<>();
-            for (Future<Result> run : threads.invokeAll(runs, 15, TimeUnit.MINUTES)) {
-                results.add(run.get());
-            }
-            results.forEach(System.out::println);
-            return results;
-        } finally {
-            threads.shutdownNow();
-        }
+    private static List<Trial> run(List<Design> designs, Function<Design, KitRun> kit) throws Exception {
+        return Trial.of(designs, AT_A_TIME, kit);
     }
 }

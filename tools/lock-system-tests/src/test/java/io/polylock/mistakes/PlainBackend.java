@@ -36,9 +36,7 @@ public final class PlainBackend implements LockBackend {
 
         @Override
         public LockBackend open(BackendUrl url) {
-            return new PlainBackend(
-                    Design.valueOf(url.path().replace("/", "")),
-                    url.hosts().get(0).port().orElseThrow());
+            return new PlainBackend(Design.of(url), url.hosts().get(0).port().orElseThrow());
         }
     }
 
@@ -60,7 +58,7 @@ public final class PlainBackend implements LockBackend {
             return call(request, session -> session.acquire(lock));
         } catch (LockBackendException failure) {
             return switch (design) {
-                case ERROR_IS_A_GRANT -> Session.GRANTED;
+                case ERROR_IS_A_GRANT, MEMCACHED_TIMEOUT_IS_NOT_LOCKED -> Session.GRANTED;
                 case ERROR_IS_CONTENDED, SQL_ERROR_IS_CONTENDED -> Session.CONTENDED;
                 default -> throw failure;
             };
@@ -140,7 +138,8 @@ public final class PlainBackend implements LockBackend {
 
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        boolean hasTokens = design == Design.INCR_THEN_TAKE || design == Design.TAKE_THEN_INCR;
+        boolean hasTokens =
+                design == Design.INCR_THEN_TAKE || design == Design.TAKE_THEN_INCR || design.store == Design.Store.ETCD;
         return BackendFeature.find(hasTokens ? List.of(new Fencing() {}) : List.of(), type);
     }
 

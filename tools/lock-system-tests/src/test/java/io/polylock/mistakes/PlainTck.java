@@ -7,6 +7,7 @@ import io.polylock.tck.FaultInjector;
 import io.polylock.tck.UrlTck;
 import java.io.File;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -28,7 +29,7 @@ class PlainTck extends UrlTck {
 
     @RegisterExtension
     final BeforeEachCallback readUrl =
-            test -> url = test.getConfigurationParameter(URL_PARAMETER).orElseThrow();
+            test -> url = test.getConfigurationParameter(URL_PARAMETER).orElse("");
 
     @Override
     protected String storeUrl() {
@@ -38,6 +39,20 @@ class PlainTck extends UrlTck {
     @Override
     protected LockBackend open(String atAddress) {
         return new PlainBackend.Factory().open(BackendUrl.parse(atAddress));
+    }
+
+    @Override
+    protected Duration expiryLag() {
+        return store().expiryLag();
+    }
+
+    @Override
+    protected boolean hasCounterTokens() {
+        return store() == Design.Store.ETCD;
+    }
+
+    private Design.Store store() {
+        return Design.of(BackendUrl.parse(storeUrl())).store;
     }
 
     @Override

@@ -4,6 +4,7 @@ package io.polylock.mistakes;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.Deadline;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -65,8 +66,12 @@ final class SessionPool {
             idle.push(new Idle(session, Deadline.in(CHECK_AFTER)));
             return answer;
         } catch (Exception failure) {
-            session.close();
-            closeIdle(); // they have probably broken too
+            if (design == Design.MEMCACHED_REUSE_AFTER_TIMEOUT && failure instanceof SocketTimeoutException) {
+                idle.push(new Idle(session, Deadline.in(Duration.ofHours(1))));
+            } else {
+                session.close();
+                closeIdle(); // they have probably broken too
+            }
             throw new LockBackendException(session.outcomeOf(failure), "the request failed: " + failure, failure);
         }
     }
@@ -84,9 +89,12 @@ final class SessionPool {
             }
         }
         try {
-            Session session = design.store == Design.Store.REDIS
-                    ? new RedisSession(design, port, leftMillis(deadline))
-                    : new PostgresSession(design, port, leftMillis(deadline));
+            Session session = switch (design.store) {
+                case REDIS -> new RedisSession(design, port, leftMillis(deadline));
+                case POSTGRESQL -> new PostgresSession(design, port, leftMillis(deadline));
+                case ETCD -> new EtcdSession(design, new TextConnection(port, leftMillis(deadline)));
+                case MEMCACHED -> new MemcachedSession(design, new TextConnection(port, leftMillis(deadline)));
+            };
             session.begin(timeoutMillis(deadline));
             return session;
         } catch (Exception failure) {

@@ -22,10 +22,13 @@ public final class FaultHistory {
 
     /** Returns the history that a rule shares with all other rules of its test harness. */
     public static FaultHistory of(ExtensionContext rule) {
-        ExtensionContext harness =
-                rule.getParent().flatMap(ExtensionContext::getParent).orElseThrow();
-        ExtensionContext.Store store = harness.getStore(ExtensionContext.Namespace.create(FaultHistory.class));
+        ExtensionContext.Store store = harnessOf(rule).getStore(ExtensionContext.Namespace.create(FaultHistory.class));
         return store.computeIfAbsent(FaultHistory.class, _ -> new FaultHistory(), FaultHistory.class);
+    }
+
+    /** Returns the context of the test class, whose store lasts for the whole run. */
+    public static ExtensionContext harnessOf(ExtensionContext rule) {
+        return rule.getParent().flatMap(ExtensionContext::getParent).orElseThrow();
     }
 
     public synchronized void add(String fault, String rule) {

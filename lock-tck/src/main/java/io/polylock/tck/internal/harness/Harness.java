@@ -29,6 +29,7 @@ public record Harness(
         FaultInjector connectionFaults,
         Supplier<Optional<String>> url,
         BooleanSupplier singleHost,
+        StoreLimits limits,
         Supplier<String> classPath,
         BiFunction<LockBackend, ManagerOptions, LockManager> manager,
         Function<String, FeatureAbsentException> featureAbsent,

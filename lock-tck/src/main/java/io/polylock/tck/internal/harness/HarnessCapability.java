@@ -29,8 +29,7 @@ public enum HarnessCapability {
     REFUSE("a store that refuses requests", "FaultInjector.refusals"),
     CONNECTION("a connection that can be broken", "FaultInjector.openWay, or the base class UrlTck"),
     READABLE_CONNECTION(
-            "a connection on which a proxy can read the names of locks (no TLS, no compression, no hashed names)",
-            "FaultProxy.on with a RequestReader"),
+            "a connection without TLS, on which a proxy can find the requests", "FaultProxy.on with a RequestReader"),
     MESSAGES("a connection that can delay each message of a request", "FaultInjector.Way.holdMessage"),
     POOL("a pool without a free connection", "FaultInjector.exhaustPool"),
     WALL_CLOCK("a backend whose wall clock jumps", "clock()");

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -88,7 +89,11 @@ public final class RunSummary implements BeforeAllCallback, TestWatcher, AfterAl
         if (harness.equals(Optional.of(context.getUniqueId()))
                 && context.getConfigurationParameter(ENABLED, Boolean::parseBoolean)
                         .orElse(true)) {
-            System.out.print(text(context.getDisplayName()));
+            System.out.print(text(context.getDisplayName())
+                    + StoreLimits.recordedFor(context)
+                            .flatMap(StoreLimits::lackingGuarantees)
+                            .map(guarantee -> "  lacks " + guarantee + "\n")
+                            .collect(Collectors.joining()));
         }
     }
 

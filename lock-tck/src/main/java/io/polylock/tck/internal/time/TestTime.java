@@ -52,13 +52,15 @@ public final class TestTime {
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     private final LockClock clock;
+    private final Duration expiryLag;
     private final Supplier<Duration> simulatedStall;
     private volatile Optional<StallDetector> stallDetector = Optional.empty();
 
     /** Doubled each time that the machine was too slow. */
     private volatile int ttlFactor = 1;
 
-    public TestTime(LockClock clock, Supplier<Duration> simulatedStall) {
+    public TestTime(LockClock clock, Duration expiryLag, Supplier<Duration> simulatedStall) {
+        this.expiryLag = expiryLag;
         this.clock = clock instanceof VirtualClock ? clock : new ShiftedClock(clock);
         this.simulatedStall = simulatedStall;
     }
@@ -128,6 +130,26 @@ public final class TestTime {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** The time for which the store may keep a lock after its TTL, as the test harness states it. */
+    public Duration lag() {
+        return expiryLag;
+    }
+
+    /** Lets time pass that is meant to end a lock, and the lag of the store. */
+    public void outlast(Duration duration) {
+        elapse(duration.plus(expiryLag));
+    }
+
+    /** Pauses between two requests for a lock that is about to end. With a lag that can take seconds, so the pause is longer then. */
+    public void pauseBeforeExpiry(Duration pause) {
+        elapse(pause.plus(expiryLag.dividedBy(200)));
+    }
+
+    /** As {@link #eventually}, for a condition that needs the end of a lock. */
+    public void untilExpiry(String claim, Duration limit, BooleanSupplier condition) {
+        eventually(claim, limit.plus(expiryLag), condition);
     }
 
     /** Waits for a condition. Returns false if it is not true within the timeout. */

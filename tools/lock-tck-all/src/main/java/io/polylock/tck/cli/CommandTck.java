@@ -4,6 +4,7 @@ package io.polylock.tck.cli;
 import io.polylock.spi.LockBackend;
 import io.polylock.tck.NotVerifiedException;
 import io.polylock.tck.UrlTck;
+import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -11,23 +12,30 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(StoreParameterResolver.class)
 class CommandTck extends UrlTck {
 
-    /** For the option {@code --single-host}. */
-    static final class OnSingleHost extends CommandTck {
+    private final TestedStore store;
+    private final Statements statements;
 
-        OnSingleHost(TestedStore store) {
-            super(store);
-        }
-
-        @Override
-        protected boolean isSingleHost() {
-            return true;
-        }
+    CommandTck(Subject subject) {
+        this.store = subject.store();
+        this.statements = subject.statements();
     }
 
-    private final TestedStore store;
+    /** What the command tests. */
+    record Subject(TestedStore store, Statements statements) {}
 
-    CommandTck(TestedStore store) {
-        this.store = store;
+    @Override
+    protected Duration expiryLag() {
+        return statements.expiryLag;
+    }
+
+    @Override
+    protected boolean hasCounterTokens() {
+        return statements.counterTokens;
+    }
+
+    @Override
+    protected boolean isSingleHost() {
+        return statements.singleHost;
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -15,9 +16,10 @@ import java.util.stream.Collectors;
  *
  * @param subject the tested backend and store
  * @param results the results, in the order of the report
+ * @param lacks the guarantees that the backend lacks by the statements about its store
  * @param took the duration of the run
  */
-record Report(Subject subject, List<RuleResult> results, Duration took) {
+record Report(Subject subject, List<RuleResult> results, List<String> lacks, Duration took) {
 
     /** The heading of every report. */
     static final String TITLE = "Conformance to the Polylock specification";
@@ -29,10 +31,17 @@ record Report(Subject subject, List<RuleResult> results, Duration took) {
             RuleOutcome.Kind.FEATURE_ABSENT,
             "the rule is about a feature that the backend does not declare.");
 
+    /** The rules about mutual exclusion, expiry and the owner check. */
+    private static final Pattern BASIC = Pattern.compile("ACQ-(1|12)|EXC-.*|EXP-[123]|REL-(2|9|10)|REN-[1238]");
+
+    /** The rules that check the same while messages are late or lost. */
+    private static final Pattern WITH_FAULTS = Pattern.compile("WAY-(1|5|6|15|16|17|18)");
+
     private static final DateTimeFormatter DATE = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss 'UTC'", Locale.ROOT);
 
     Report {
         results = List.copyOf(results);
+        lacks = List.copyOf(lacks);
     }
 
     /**
@@ -76,9 +85,23 @@ record Report(Subject subject, List<RuleResult> results, Duration took) {
                 .count();
     }
 
-    /** Returns true if no rule failed and at least one passed. */
+    /** Returns true if no rule failed, at least one passed, and no basic rule is open. A URL may be unable to verify the others. */
+    boolean passes() {
+        return count(RuleOutcome.Kind.FAILED) == 0
+                && count(RuleOutcome.Kind.PASSED) > 0
+                && unverified(BASIC).isEmpty();
+    }
+
     boolean conforms() {
-        return count(RuleOutcome.Kind.FAILED) == 0 && count(RuleOutcome.Kind.PASSED) > 0;
+        return passes() && unverified(WITH_FAULTS).isEmpty();
+    }
+
+    private List<String> unverified(Pattern rules) {
+        return results.stream()
+                .filter(result -> result.outcome().kind() == RuleOutcome.Kind.NOT_VERIFIED)
+                .map(result -> result.rule().id())
+                .filter(rules.asMatchPredicate())
+                .toList();
     }
 
     /** The conclusion in one sentence, with the number of rules that were not verified. */
@@ -94,7 +117,12 @@ record Report(Subject subject, List<RuleResult> results, Duration took) {
         if (passed == 0) {
             return "Does not conform: no rule was verified.";
         }
-        return "Conforms" + scope
+        if (!conforms()) {
+            return "No rule failed, but the run could not verify mutual exclusion, expiry and the owner check"
+                    + (passes() ? " while connections fail: " : " in full: ")
+                    + String.join(", ", unverified(passes() ? WITH_FAULTS : BASIC)) + ".";
+        }
+        return "Conforms" + scope + (lacks.isEmpty() ? "" : " within the stated limits")
                 + (open == 0
                         ? "."
                         : ", as far as it was verified: " + passed + " of " + rules(results.size()) + " passed"
@@ -119,6 +147,10 @@ record Report(Subject subject, List<RuleResult> results, Duration took) {
     /** The rules that were not verified by what they need, explanations of the outcomes, and the reasons for all repetitions. */
     Map<String, String> notes() {
         Map<String, String> notes = new LinkedHashMap<>();
+        for (String guarantee : lacks) {
+            String[] parts = guarantee.split(": ", 2);
+            notes.put("lacks " + parts[0], parts[1] + ".");
+        }
         for (RuleResult result : results) {
             if (result.outcome() instanceof RuleOutcome.NotVerified open) {
                 notes.merge(open.missing(), result.rule().id(), (earlier, id) -> earlier + ", " + id);

@@ -28,6 +28,7 @@ final class ResultCollector implements TestExecutionListener {
     private final ProgressListener progress;
     private final Map<String, Long> startedNanos = new ConcurrentHashMap<>();
     private final Map<String, List<String>> repetitions = new ConcurrentHashMap<>();
+    private final List<String> lacks = new CopyOnWriteArrayList<>();
     private final Map<String, RuleResult> results = new ConcurrentHashMap<>();
 
     ResultCollector(TestPlan plan, SecretFilter secrets, ProgressListener progress) {
@@ -55,6 +56,11 @@ final class ResultCollector implements TestExecutionListener {
     public void reportingEntryPublished(TestIdentifier test, ReportEntry entry) {
         Optional.ofNullable(entry.getKeyValuePairs().get(LockBackendTck.REPEATED))
                 .ifPresent(repetitions(test)::add);
+        Optional.ofNullable(entry.getKeyValuePairs().get(LockBackendTck.LACKS)).ifPresent(lacks::add);
+    }
+
+    List<String> lacks() {
+        return List.copyOf(lacks);
     }
 
     private List<String> repetitions(TestIdentifier test) {

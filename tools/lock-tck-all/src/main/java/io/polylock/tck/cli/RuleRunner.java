@@ -28,6 +28,9 @@ final class RuleRunner {
     /** Ends a test whose backend never returns. All rules need much less. */
     private static final Duration LONGEST_RULE = Duration.ofMinutes(3);
 
+    /** The number of expiries for which one rule may wait. */
+    private static final int MOST_EXPIRIES = 30;
+
     /** Few, because others may be using the store. */
     private static final String RULES_AT_A_TIME = "4";
 
@@ -41,7 +44,7 @@ final class RuleRunner {
             .build();
 
     private final Class<? extends LockBackendTck> harness;
-    private final Optional<TestedStore> store;
+    private final Optional<CommandTck.Subject> store;
     private final double slowness;
 
     /**
@@ -50,30 +53,33 @@ final class RuleRunner {
      * @param store the store for a {@link CommandTck}; empty for a harness that has its own
      * @param slowness the factor for the time that a rule may take
      */
-    RuleRunner(Class<? extends LockBackendTck> harness, Optional<TestedStore> store, double slowness) {
+    RuleRunner(Class<? extends LockBackendTck> harness, Optional<CommandTck.Subject> store, double slowness) {
         this.harness = harness;
         this.store = store;
         this.slowness = slowness;
     }
 
+    /** A result for each rule, in any order, and the guarantees that the backend lacks by the statements about its store. */
+    record Run(List<RuleResult> results, List<String> lacks) {}
+
     /**
      * Runs the selected rules.
      *
-     * @return a result for each rule, in any order
      * @throws IllegalArgumentException if a selected rule does not exist
      */
-    List<RuleResult> run(RuleSelection selection, ProgressListener progress) {
+    Run run(RuleSelection selection, ProgressListener progress) {
         try (LauncherSession session = LauncherFactory.openSession(CONFIG)) {
             store.ifPresent(given -> StoreParameterResolver.put(session, given));
             TestPlan everything = session.getLauncher().discover(request(RuleSelection.ALL));
             requireKnown(selection, rules(everything));
             TestPlan plan = session.getLauncher().discover(request(selection));
             progress.begin(rules(plan).size());
-            SecretFilter secrets = store.map(TestedStore::secrets).orElse(SecretFilter.WITHOUT_URL);
+            SecretFilter secrets =
+                    store.map(subject -> subject.store().secrets()).orElse(SecretFilter.WITHOUT_URL);
             ResultCollector resultCollector = new ResultCollector(plan, secrets, progress);
             runOnOwnThread(() -> session.getLauncher().execute(plan, resultCollector));
             progress.end();
-            return resultCollector.results();
+            return new Run(resultCollector.results(), resultCollector.lacks());
         }
     }
 
@@ -95,7 +101,9 @@ final class RuleRunner {
         DiscoverySelector kit = DiscoverySelectors.selectClass(harness);
         PostDiscoveryFilter chosen = test ->
                 FilterResult.includedIf(!test.isTest() || selection.includes(Rule.of(test.getDisplayName(), "")));
-        String longest = Math.round(LONGEST_RULE.toSeconds() * slowness) + " s";
+        // The lag of a test class is unknown here, so it counts as the longest.
+        Duration lag = store.map(subject -> subject.statements().expiryLag).orElse(Statements.LONGEST_LAG);
+        String longest = Math.round(LONGEST_RULE.toSeconds() * slowness) + MOST_EXPIRIES * lag.toSeconds() + " s";
         return LauncherDiscoveryRequestBuilder.request()
                 .selectors(kit)
                 .filters(chosen)

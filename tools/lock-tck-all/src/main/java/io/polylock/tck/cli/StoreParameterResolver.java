@@ -14,13 +14,13 @@ final class StoreParameterResolver implements ParameterResolver {
     StoreParameterResolver() {}
 
     /** Sets the store for a launcher session. */
-    static void put(LauncherSession session, TestedStore store) {
-        session.getStore().put(Namespace.create(StoreParameterResolver.class), TestedStore.class, store);
+    static void put(LauncherSession session, CommandTck.Subject store) {
+        session.getStore().put(Namespace.create(StoreParameterResolver.class), CommandTck.Subject.class, store);
     }
 
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-        return parameter.getParameter().getType() == TestedStore.class;
+        return parameter.getParameter().getType() == CommandTck.Subject.class;
     }
 
     @Override
@@ -28,6 +28,6 @@ final class StoreParameterResolver implements ParameterResolver {
         return Objects.requireNonNull(context.getStore(
                         ExtensionContext.StoreScope.LAUNCHER_SESSION,
                         ExtensionContext.Namespace.create(StoreParameterResolver.class))
-                .get(TestedStore.class, TestedStore.class));
+                .get(CommandTck.Subject.class, CommandTck.Subject.class));
     }
 }

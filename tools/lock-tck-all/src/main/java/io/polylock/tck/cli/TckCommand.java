@@ -4,6 +4,7 @@ package io.polylock.tck.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
+import io.polylock.internal.Checks;
 import io.polylock.tck.LockBackendTck;
 import java.io.IOException;
 import java.net.URLClassLoader;
@@ -12,7 +13,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -21,6 +21,7 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -41,9 +42,9 @@ import picocli.CommandLine.Spec;
         footerHeading = "%n",
         footer = {
             "No report shows a password in the URL, but the list of processes on this machine does. To avoid that, put"
-                    + " the URL into a file and write @FILE instead.",
+                    + " the URL into a file and write @FILE instead, or into the environment variable POLYLOCK_URL.",
             "",
-            "Exit code: 0 if no rule failed and at least one passed; 1 if not, or if --strict"
+            "Exit code: 0 if no rule failed and at least one passed; 1 if not, if mutual exclusion, expiry or the owner check was not verified, or if --strict"
                     + " was given and a rule was not verified; 2 if an option or a parameter is wrong, or the store"
                     + " cannot be reached."
         },
@@ -85,10 +86,8 @@ public final class TckCommand implements Callable<Integer> {
             description = "Instead of a URL: your subclass of LockBackendTck, whose hooks may break its store.")
     private Optional<String> harness = Optional.empty();
 
-    @Option(
-            names = "--single-host",
-            description = "The store has no clock of its own and works on only one host, as local files do.")
-    private boolean singleHost;
+    @Mixin
+    private final Statements statements = new Statements();
 
     @Option(
             names = "--rules",
@@ -126,11 +125,17 @@ public final class TckCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         if (url.isEmpty() && harness.isEmpty()) {
-            throw usage("Missing required parameter: 'URL'");
+            url = Optional.ofNullable(System.getenv("POLYLOCK_URL"))
+                    .filter(text -> !text.isBlank())
+                    .orElseThrow(() -> usage("Missing required parameter: 'URL'"));
         }
-        if (harness.isPresent() && (!url.isEmpty() || singleHost || wrongPassword)) {
+        url = url.replace("\uFEFF", "").strip(); // as an editor may have saved it
+        if (url.startsWith("@")) {
+            throw usage("the file " + url.substring(1) + " is missing or cannot be read");
+        }
+        if (harness.isPresent() && (!url.isEmpty() || statements.areGiven() || wrongPassword)) {
             throw usage(
-                    "--harness takes no URL, --single-host or --wrong-password, because the class describes the store");
+                    "--harness takes no URL and no option about the store, such as --expiry-lag, because the class describes the store");
         }
         if (!(slow >= 1 && slow <= LARGEST_FACTOR)) {
             throw usage("--slow must be 1 to 100 but was " + slow);
@@ -149,7 +154,7 @@ public final class TckCommand implements Callable<Integer> {
             show(report);
             return exitCode(report);
         } catch (LockBackendException e) {
-            line().getErr().println(e.getMessage());
+            String.valueOf(e.getMessage()).lines().map(Checks::printable).forEach(line().getErr()::println);
             return CommandLine.ExitCode.USAGE;
         } catch (IOException e) {
             line().getErr().println("cannot write the report: " + e);
@@ -166,8 +171,11 @@ public final class TckCommand implements Callable<Integer> {
         TestedStore found = TestedStore.find(url, additional);
         TestedStore store = wrongUrl.map(found::allowingFailedLogins).orElse(found);
         String backend = store.probe();
-        Class<? extends CommandTck> kit = singleHost ? CommandTck.OnSingleHost.class : CommandTck.class;
-        return run(new RuleRunner(kit, Optional.of(store), slow), store.toString(), store.scheme(), backend);
+        return run(
+                new RuleRunner(CommandTck.class, Optional.of(new CommandTck.Subject(store, statements)), slow),
+                store.toString(),
+                store.scheme(),
+                backend);
     }
 
     private Report runHarness(String name, ClassLoader loader) {
@@ -192,10 +200,11 @@ public final class TckCommand implements Callable<Integer> {
                 line().getColorScheme().ansi().enabled() ? new ProgressLine(line().getOut()) : ProgressListener.NONE;
         OffsetDateTime started = OffsetDateTime.now(ZoneOffset.UTC);
         long startNanos = System.nanoTime();
-        List<RuleResult> results = runner.run(rules, progress);
+        RuleRunner.Run run = runner.run(rules, progress);
         return new Report(
                 new Report.Subject(store, scheme, backend, specification.version(), rules, started),
-                results.stream().sorted(specification.order()).toList(),
+                run.results().stream().sorted(specification.order()).toList(),
+                run.lacks(),
                 Duration.ofNanos(System.nanoTime() - startNanos));
     }
 
@@ -207,7 +216,7 @@ public final class TckCommand implements Callable<Integer> {
                             + report.results().size() + " rules not verified");
             return CommandLine.ExitCode.SOFTWARE;
         }
-        return report.conforms() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+        return report.passes() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
     private void show(Report report) throws IOException {

@@ -20,6 +20,7 @@ public final class TckMain {
     static CommandLine commandLine() {
         return new CommandLine(new TckCommand())
                 .setCommandName("lock-tck-all")
+                .setUseSimplifiedAtFiles(true)
                 .setParameterExceptionHandler(new UsageErrorHandler())
                 .setExecutionExceptionHandler((e, line, parsed) -> {
                     line.getErr().println(SecretFilter.hideUrls("the kit failed: " + e));

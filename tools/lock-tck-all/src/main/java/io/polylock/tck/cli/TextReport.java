@@ -49,7 +49,10 @@ final class TextReport {
         out.println();
         report.notes().forEach((name, meaning) -> out.println(name + ": " + meaning));
         out.println(summary(report));
-        out.println(styled(report.verdict(), Style.bold, report.conforms() ? Style.fg_green : Style.fg_red));
+        out.println(styled(
+                report.verdict(),
+                Style.bold,
+                report.conforms() ? Style.fg_green : report.passes() ? Style.fg_yellow : Style.fg_red));
         out.flush();
     }
 

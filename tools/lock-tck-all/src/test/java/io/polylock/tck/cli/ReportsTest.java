@@ -92,12 +92,29 @@ class ReportsTest {
                         result(new RuleOutcome.NotVerified("a pause")),
                         result(new RuleOutcome.NotVerified("a pause")),
                         result(new RuleOutcome.FeatureAbsent("Fencing"))),
+                List.of(),
                 Duration.ofSeconds(1));
         String verdict = "Conforms, as far as it was verified: 2 of 5 rules passed, and 2 were not verified.";
 
         assertThat(text(open, 80)).endsWith("\n" + verdict + "\n").contains("  Spec      version 1\n");
         assertThat(new MarkdownReport(specification).of(open)).contains("**" + verdict + "**", "| Spec | version 1 |");
         assertThat(new HtmlReport(specification).of(open)).contains(">" + verdict + "<", "<dd>version 1</dd>");
+    }
+
+    @Test
+    void aRunThatCouldNotVerifyTheEssentialsDoesNotConform() {
+        for (String rule : List.of("EXC-2", "EXP-1", "REL-2", "WAY-15")) {
+            Report open = new Report(
+                    report("x", new RuleOutcome.Passed()).subject(),
+                    List.of(result(new RuleOutcome.Passed()), result(rule, new RuleOutcome.NotVerified("a proxy"))),
+                    List.of(),
+                    Duration.ofSeconds(1));
+
+            assertThat(open.verdict())
+                    .startsWith("No rule failed, but the run could not verify")
+                    .endsWith(rule + ".");
+            assertThat(open.passes()).as(rule).isEqualTo(rule.startsWith("WAY"));
+        }
     }
 
     @Test
@@ -110,6 +127,7 @@ class ReportsTest {
         Report report = new Report(
                 report("x", new RuleOutcome.Passed()).subject(),
                 List.of(result(new RuleOutcome.Passed()), twice),
+                List.of(),
                 Duration.ofSeconds(1));
         String why = ": 2 times, because a was late; b was late.";
 
@@ -119,7 +137,11 @@ class ReportsTest {
     }
 
     private static RuleResult result(RuleOutcome outcome) {
-        return new RuleResult(new Rule("ACQ-1", "x", "Acquiring"), outcome, List.of(), Duration.ofMillis(1));
+        return result("STO-4", outcome);
+    }
+
+    private static RuleResult result(String rule, RuleOutcome outcome) {
+        return new RuleResult(new Rule(rule, "x", "Acquiring"), outcome, List.of(), Duration.ofMillis(1));
     }
 
     private static Report report(String sentence, List<String> reason) {
@@ -137,6 +159,7 @@ class ReportsTest {
                         OffsetDateTime.parse("2026-01-02T03:04:05Z")),
                 List.of(new RuleResult(
                         new Rule("ACQ-1", sentence, "Acquiring"), outcome, List.of(), Duration.ofMillis(1))),
+                List.of(),
                 Duration.ofSeconds(1));
     }
 }

@@ -25,6 +25,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TckCommandTest {
 
     @Test
+    void theReportNamesTheGuaranteesThatTheStatementsTakeAway() {
+        assertThat(run("memory:limits", "--rules", "ACQ-6,FEN-5", "--expiry-lag", "2.5s", "--counter-tokens")
+                        .out())
+                .contains(
+                        "lacks exact expiry: a lock may stay taken for 2.5 s",
+                        "lacks larger fencing tokens after a loss of data")
+                .endsWith("Conforms in the rules that ran within the stated limits.\n");
+        assertThat(run("memory:limits", "--expiry-lag", "31").err()).contains("at most 30s");
+    }
+
+    @Test
     void aGoodBackendConforms() {
         Output output = run("memory:good", "--rules", "acq-1,REL-2,LIF-1,INP");
 
@@ -32,7 +43,7 @@ class TckCommandTest {
         assertThat(output.out())
                 .contains("Store     memory:good", "Backend   io.polylock.memory.MemoryLockBackend")
                 .contains("passed          ACQ-1   MUST grant a free lock")
-                .contains("rules: 7, passed: 7, failed: 0, not verified: 0, feature absent: 0, time: ")
+                .contains("rules: 8, passed: 8, failed: 0, not verified: 0, feature absent: 0, time: ")
                 .endsWith("Conforms in the rules that ran.\n")
                 .doesNotContain("\033", "\r");
         assertThat(output.exitCode()).isZero();
@@ -72,9 +83,8 @@ class TckCommandTest {
         assertThat(strict.err()).isEqualTo("failed by --strict: 1 of 2 rules not verified\n");
         assertThat(strict.out())
                 .contains("[needs the URL of a single server, with its host and port]")
-                .endsWith(
-                        "Conforms in the rules that ran, as far as it was verified: 1 of 2 rules passed, and 1 was not"
-                                + " verified.\n");
+                .endsWith("the owner check while connections fail: WAY-1.\n")
+                .doesNotContain("Conforms");
         assertThat(run("careless:x", "--rules", "ACQ-1", "--strict").exitCode()).isZero();
     }
 

@@ -224,7 +224,8 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
         acquire(other, passedOn, time().ttl());
         connection.letGo();
         Duration limit = time().ttl().plus(TestTime.BEFORE_SAFETY_POLL); // far less than the TTL of the late renewal
-        time().eventually("the successor's TTL ends", limit, () -> environment().isFree(other, passedOn));
+        time().untilExpiry(
+                        "the successor's TTL ends", limit, () -> environment().isFree(other, passedOn));
     }
 
     /** Creates a free lock for which a renewal of its previous holder is held on the connection. */

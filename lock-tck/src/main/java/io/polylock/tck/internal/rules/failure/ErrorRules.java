@@ -135,7 +135,7 @@ public abstract class ErrorRules extends WaitingRuleGroup {
                         .withTtl(TestTime.LONG_TTL)
                         .withMaxHold(ttl));
         List<LossCause> losses = recordLosses(tooLong);
-        time().elapse(ttl.multipliedBy(2));
+        time().outlast(ttl.multipliedBy(2));
         acquire(other, followed.lockName(), TestTime.LONG_TTL);
         assertReportedCause(LossCause.EXPIRED, expired);
         assertReportedCause(LossCause.EXPIRED, followed);

@@ -15,6 +15,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ResendingClient;
 import io.polylock.tck.FaultInjector.Way;
+import io.polylock.tck.internal.fixture.AnswerChecks;
 import io.polylock.tck.internal.fixture.BackendRule;
 import io.polylock.tck.internal.fixture.RuleGroup;
 import io.polylock.tck.internal.fixture.UsesFaults;
@@ -83,7 +84,7 @@ public abstract class MessageRules extends RuleGroup {
                     return false;
                 }
                 if (state == FreeLock.EXPIRED) {
-                    time().elapse(ttl.plus(AFTER_EXPIRY));
+                    time().outlast(ttl.plus(AFTER_EXPIRY));
                 }
                 overtake(delayed.get(), late, other).ifPresent(successors::add);
                 awaitEnd(delayed.get(), connection);
@@ -98,7 +99,7 @@ public abstract class MessageRules extends RuleGroup {
             forEachMessage(1, number -> assertLateGrantHasALargerToken(connection, other, number));
         }
 
-        time().elapse(time().ttl().plus(AFTER_EXPIRY)); // ends a lock that a late message has shortened
+        time().outlast(time().ttl().plus(AFTER_EXPIRY)); // ends a lock that a late message has shortened
         for (Successor successor : successors) {
             assertKeepsItsTtl(successor, other);
         }
@@ -175,7 +176,7 @@ public abstract class MessageRules extends RuleGroup {
     /** Passes the lock to a successor, and then delivers the message. Empty if the delayed request has kept the successor out. */
     private Optional<Successor> overtake(DelayedRequest delayed, LockRequest late, LockBackend other) {
         // The two TTLs differ widely, so that the one of the late request shows on the lock of the successor.
-        Duration ttl = late.ttl().equals(TestTime.LONGER_TTL) ? time().renewedTtl() : TestTime.LONG_TTL;
+        Duration ttl = late.ttl().equals(TestTime.LONGER_TTL) ? time().renewedTtl() : lastingTtl();
         LockRequest next = environment().request(late.name().value(), ttl);
         WorkerThread<Optional<Successor>> rival = threads().start(() -> succeed(delayed, late, next, other));
         if (isBlocked(rival)) {
@@ -192,6 +193,11 @@ public abstract class MessageRules extends RuleGroup {
 
         successor.ifPresent(holder -> assertHoldsAlone(holder, other));
         return successor;
+    }
+
+    /** The TTL of a successor that must keep its lock until all trials are over, each of which may wait for the lag. */
+    private Duration lastingTtl() {
+        return TestTime.LONG_TTL.plus(time().lag().multipliedBy(2L * MOST_MESSAGES));
     }
 
     private Optional<Successor> succeed(DelayedRequest delayed, LockRequest late, LockRequest next, LockBackend other) {
@@ -232,7 +238,7 @@ public abstract class MessageRules extends RuleGroup {
     private void assertKeepsItsTtl(Successor successor, LockBackend other) {
         LockRequest request = successor.request();
         String late = successor.overtaken() + " arrived late";
-        if (request.ttl().equals(TestTime.LONG_TTL)) {
+        if (request.ttl().equals(lastingTtl())) {
             Ownership found = time().observe(successor.sentNanos(), request.ttl(), () -> other.release(request));
             assertTrue(found == Ownership.HELD, late + " and ended the lock of the successor" + NOT_ATOMIC);
         } else {
@@ -242,7 +248,7 @@ public abstract class MessageRules extends RuleGroup {
 
     private void assertFreeAfterTtl(LockBackend other, LockRequest request, String otherwise) {
         boolean free = time().within(
-                        request.ttl().plus(TestTime.BEFORE_SAFETY_POLL),
+                        request.ttl().plus(time().lag()).plus(TestTime.BEFORE_SAFETY_POLL),
                         () -> environment().isFree(other, request.name().value()));
         assertTrue(free, otherwise);
     }
@@ -285,6 +291,7 @@ public abstract class MessageRules extends RuleGroup {
     void way17_aBrokenConnectionGivesNoFalseResult() {
         Way connection = environment().faultyConnection();
         LockBackend other = environment().backend();
+        new AnswerChecks(this).assertReleaseWaits(connection, other);
         for (RequestKind kind : List.of(RequestKind.ACQUIRE, RequestKind.RENEWAL, RequestKind.RELEASE)) {
             forEachMessage(1, number -> {
                 environment().awaitAnswer(connection.backend());
@@ -311,7 +318,7 @@ public abstract class MessageRules extends RuleGroup {
                     if (failure.outcome() == Outcome.NOT_APPLIED) {
                         delayed.get().deliver();
                         assertFalse(
-                                isApplied(kind, name, other),
+                                kind == RequestKind.RENEWAL ? isExtended(name, other) : isApplied(kind, name, other),
                                 broke + ", and the request took effect although its outcome was NOT_APPLIED:"
                                         + " after a write was sent, the outcome is UNKNOWN");
                     }
@@ -321,7 +328,8 @@ public abstract class MessageRules extends RuleGroup {
                     assertTrue(
                             isApplied(kind, name, other),
                             broke + ", and the answer was " + result
-                                    + " although the request had no effect: a failure must be thrown");
+                                    + " although the request had no effect: the backend must wait for the answer of the store,"
+                                    + " and a failure must be thrown");
                 } else if (kind == RequestKind.RELEASE
                         && other.feature(ResendingClient.class).isPresent()) {
                     connection.letGo(); // the copy of a release finds the lock free
@@ -337,8 +345,30 @@ public abstract class MessageRules extends RuleGroup {
 
     private boolean isApplied(RequestKind kind, String name, LockBackend other) {
         if (kind == RequestKind.RENEWAL) {
-            time().elapse(time().renewedTtl().plus(time().ttl()));
+            time().outlast(time().renewedTtl().plus(time().ttl()));
         }
         return environment().isFree(other, name) == (kind == RequestKind.RELEASE);
+    }
+
+    /** A lock that only ends late was not extended. So it is compared with a later one, which no request has renewed. */
+    private boolean isExtended(String name, LockBackend other) {
+        LockRequest control = acquire(other, environment().newLockName(), time().renewedTtl());
+        time().elapse(control.ttl());
+        time().untilExpiry(
+                        "a lock that is not renewed ends",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, control.name().value()));
+        return !time().within(
+                        time().ttl().plus(time().lag()), () -> environment().isFree(other, name));
+    }
+
+    @Test
+    @UsesFaults
+    @DisplayName(
+            "WAY-18 MUST NOT take the late answer to a request that has timed out for the answer to a later request")
+    void way18_aLateAnswerReachesNoLaterRequest() {
+        new AnswerChecks(this)
+                .assertNoStaleAnswer(
+                        environment().faultyConnection(), environment().backend());
     }
 }

@@ -33,6 +33,7 @@ import io.polylock.tck.internal.fixture.ManagerRule;
 import io.polylock.tck.internal.fixture.RuleGroup;
 import io.polylock.tck.internal.fixture.UsesFaults;
 import io.polylock.tck.internal.harness.HarnessCapability;
+import io.polylock.tck.internal.harness.StoreLimits;
 import io.polylock.tck.internal.time.TestTime;
 import io.polylock.tck.internal.time.TimeoutScale;
 import io.polylock.tck.internal.time.TooLateException;
@@ -100,7 +101,7 @@ public abstract class StoreFaultRules extends RuleGroup {
     private LockRequest acquireAsSuccessor(LockBackend other, Lease before) {
         LockRequest successor = environment().request(before.lockName(), TestTime.LONG_TTL);
         OptionalLong token = assertGranted(other.tryAcquire(successor)).fencingToken();
-        if (other.feature(Fencing.class).isPresent()) {
+        if (other.feature(Fencing.class).isPresent() && !environment().limits().has(StoreLimits.Limit.COUNTER_TOKENS)) {
             assertTrue(
                     token.orElseThrow() > before.fencingToken().orElseThrow(),
                     "the fencing token " + token + " is not larger than " + before.fencingToken());
@@ -165,11 +166,22 @@ public abstract class StoreFaultRules extends RuleGroup {
 
         faults().kill();
         assertThrows(LockBackendException.class, () -> backend.renew(holder.withAnswerWithin(REQUEST_TIMEOUT)));
-        time().elapse(time().ttl());
+        time().outlast(time().ttl());
         faults().restart();
         environment().awaitAnswer(backend);
 
-        assertTrue(environment().isFree(backend, ended), "the TTL did not continue while the store was down");
+        if (environment().limits().has(StoreLimits.Limit.RESTART_EXTENDS_TTLS)) {
+            time().untilExpiry(
+                            "a lock ends after a restart",
+                            TestTime.TIMEOUT,
+                            () -> environment().isFree(backend, ended));
+        } else {
+            // A coarse store may notice only at its next tick that the TTL has ended.
+            time().elapse(time().lag().isZero() ? Duration.ZERO : Duration.ofSeconds(1));
+            assertTrue(
+                    environment().isFree(backend, ended),
+                    "the TTL did not continue while the store was down; if a restart of the store restarts its TTLs, override restartExtendsTtls()");
+        }
         assertEquals(Ownership.HELD, backend.renew(holder), "the store has lost a lock in a crash");
         assertContended(backend.tryAcquire(environment().request(holder.name().value(), TestTime.LONG_TTL)));
         assertFalse(waiter.result().isDone(), "the waiting call has the lock of another owner");
@@ -242,7 +254,7 @@ public abstract class StoreFaultRules extends RuleGroup {
         faults().resume();
 
         assertFalse(stillHeld, "the lease is valid although no renewal was answered for longer than the TTL");
-        waiters.forEach(waiter -> assertTrue(threads().join(waiter, TestTime.TIMEOUT)));
+        waiters.forEach(waiter -> assertTrue(threads().join(waiter, TestTime.TIMEOUT.plus(time().lag()))));
         assertFalse(broken.get(), "two owners held the lock at the same time");
         assertNotEquals(ReleaseOutcome.RELEASED, first.release());
         if (!renewalDue) {
@@ -475,7 +487,7 @@ public abstract class StoreFaultRules extends RuleGroup {
         List<LossCause> losses = recordLosses(lease);
 
         try {
-            faults().age(new LockName(name), time().renewedTtl());
+            faults().age(new LockName(name), time().renewedTtl().plus(time().lag()));
         } catch (RuntimeException hookFailed) {
             leases().assertStillHeld(lease); // the hook needs a lock that has not expired yet
             throw hookFailed;
@@ -496,6 +508,7 @@ public abstract class StoreFaultRules extends RuleGroup {
         List<LossCause> losses = recordLosses(lease);
 
         faults().jumpClock(Duration.ofHours(1));
+        time().outlast(Duration.ZERO);
 
         LockRequest successor = acquireAsSuccessor(other, lease);
         assertLostToSuccessor(lease, losses, other, successor);
@@ -520,7 +533,7 @@ public abstract class StoreFaultRules extends RuleGroup {
         time().eventually("the validity ends", time().ttl().multipliedBy(2), () -> !lease.isHeld());
         time().eventually("the loss is reported", TestTime.TIMEOUT, () -> losses.equals(List.of(LossCause.EXPIRED)));
         faults().jumpClock(Duration.ofHours(1));
-        time().eventually(
+        time().untilExpiry(
                         "the TTL ends",
                         TestTime.BEFORE_SAFETY_POLL,
                         () -> environment().isFree(other, name));

@@ -152,7 +152,7 @@ public abstract class AsyncQuorumMemberRules extends RuleGroup {
         } finally {
             exchange(one, "brief", BRIEF_TTL);
         }
-        time().elapse(BRIEF_TTL.multipliedBy(3));
+        time().outlast(BRIEF_TTL.multipliedBy(3));
 
         assertEquals(Optional.empty(), exchange(other, "last", BRIEF_TTL), "the settings after their TTL");
     }

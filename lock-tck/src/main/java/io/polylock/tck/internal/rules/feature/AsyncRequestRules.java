@@ -146,6 +146,7 @@ public abstract class AsyncRequestRules extends WaitingRuleGroup {
             assertTrue(
                     error.compareTo(time().since(start)
                                     .plus(drift(request.ttl()))
+                                    .plus(time().lag())
                                     .plusSeconds(1))
                             <= 0,
                     "a lock with a TTL of " + request.ttl() + " ends in " + holder.remaining());

@@ -80,7 +80,7 @@ public abstract class FeatureRules extends RuleGroup {
                 .flatMap(inspection -> inspection.inspect(nextHolder.name(), TestTime.TIMEOUT))
                 .flatMap(Holder::label)
                 .ifPresent(label -> assertEquals("heir", label, "the label of a lock that was handed over"));
-        time().elapse(ttl.plus(ExpiryRules.GRACE));
+        time().outlast(ttl.plus(ExpiryRules.GRACE));
         assertTrue(
                 environment().isFree(backend, nextHolder.name().value()),
                 "a lock that was handed over for " + ttl + " is still taken " + ExpiryRules.GRACE
@@ -98,7 +98,7 @@ public abstract class FeatureRules extends RuleGroup {
         LockRequest nextHolder = environment().request(holder.name().value(), Duration.ofMillis(10));
 
         assertContended(handover.handOver(otherOwner.owner(), nextHolder));
-        time().elapse(Duration.ofMillis(50));
+        time().outlast(Duration.ofMillis(50));
         assertEquals(
                 Ownership.HELD,
                 backend.renew(holder),
@@ -109,7 +109,7 @@ public abstract class FeatureRules extends RuleGroup {
         assertTrue(environment().isFree(backend, holder.name().value()), "a free lock was handed over");
 
         LockRequest expired = acquire(backend, environment().newLockName(), BRIEF);
-        time().elapse(BRIEF.multipliedBy(2));
+        time().outlast(BRIEF.multipliedBy(2));
         assertInstanceOf(
                 Acquisition.Contended.class,
                 handover.handOver(
@@ -152,11 +152,13 @@ public abstract class FeatureRules extends RuleGroup {
             Acquisition.Granted granted = assertGranted(backend.tryAcquire(owner));
             long taken = time().nanos();
             time().elapse(BRIEF);
-            Duration most = TestTime.LONG_TTL.minus(time().since(taken)).plusMillis(50);
+            Duration most =
+                    TestTime.LONG_TTL.minus(time().since(taken)).plusMillis(50).plus(time().lag());
             Holder holder = inspection
                     .inspect(name, TestTime.TIMEOUT)
                     .orElseThrow(() -> new AssertionError("inspection shows no holder"));
-            Duration least = TestTime.LONG_TTL.minus(time().since(start)).minusMillis(1);
+            Duration least =
+                    TestTime.LONG_TTL.minus(time().since(start)).minusMillis(1).minus(time().lag());
 
             assertEquals(name.value(), holder.name());
             assertEquals(owner.owner().toString(), holder.ownerHint());
@@ -171,7 +173,7 @@ public abstract class FeatureRules extends RuleGroup {
             assertEquals(Optional.empty(), inspection.inspect(name, TestTime.TIMEOUT), "the holder of a released lock");
         }
         acquire(backend, name.value(), BRIEF);
-        time().elapse(BRIEF.multipliedBy(2));
+        time().outlast(BRIEF.multipliedBy(2));
         assertEquals(Optional.empty(), inspection.inspect(name, TestTime.TIMEOUT), "the holder of an expired lock");
     }
 
@@ -197,7 +199,7 @@ public abstract class FeatureRules extends RuleGroup {
                 freed.put(owner.name().value(), owner);
             }
         }
-        time().elapse(BRIEF.multipliedBy(2));
+        time().outlast(BRIEF.multipliedBy(2));
 
         Inspection.Page first = inspection.list(Optional.empty(), 1, TestTime.TIMEOUT);
         assertTrue(
@@ -269,7 +271,7 @@ public abstract class FeatureRules extends RuleGroup {
         }
 
         LockRequest expired = acquire(backend, environment().newLockName(), BRIEF);
-        time().elapse(BRIEF.multipliedBy(2));
+        time().outlast(BRIEF.multipliedBy(2));
         assertEquals(
                 Optional.empty(), inspection.revoke(expired.name(), TestTime.TIMEOUT), "the holder of an expired lock");
 

@@ -78,7 +78,7 @@ public abstract class QuorumMemberRules extends RuleGroup {
             assertTrue(token > last, token + " is not larger than " + last);
             last = token;
             if (expires) {
-                time().elapse(owner.ttl().multipliedBy(3));
+                time().outlast(owner.ttl().multipliedBy(3));
             } else {
                 assertHeld(backend.release(owner));
             }

@@ -64,7 +64,7 @@ public abstract class ReadModeRules extends RuleGroup {
         LockRequest ended = member(client, read, BRIEF_TTL);
         LockRequest endedAlone = member(client, environment().newLockName(), BRIEF_TTL);
         LockRequest writer = acquire(client.backend, environment().newLockName(), TestTime.LONG_TTL);
-        time().elapse(BRIEF_TTL.plus(AFTER_EXPIRY));
+        time().outlast(BRIEF_TTL.plus(AFTER_EXPIRY));
         return List.of(
                 new Outsider("a stranger to a group", Requests.withSimilarOwner(member, 31), Ownership.OTHER_OWNER),
                 new Outsider("a reader after its TTL", ended.withTtl(TestTime.LONG_TTL), Ownership.OTHER_OWNER),
@@ -123,7 +123,7 @@ public abstract class ReadModeRules extends RuleGroup {
                 results.subList(outsiders.size(), results.size()),
                 "the results for the readers and the writer");
         time().elapse(ttl.minus(time().since(joined)));
-        time().elapse(BRIEF_TTL.plus(AFTER_EXPIRY));
+        time().outlast(BRIEF_TTL.plus(AFTER_EXPIRY));
 
         assertNotEquals(Ownership.HELD, client.backend.renew(leftOut), "a reader that the batch did not name");
         assertUnchanged(client, outsiders);

@@ -95,14 +95,17 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
         return answer instanceof Acquisition.Granted;
     }
 
-    private static void assertAtMost(Duration most, Duration reported, String what) {
-        assertTrue(reported.compareTo(most.plus(MARGIN)) <= 0, what + " is " + reported + ", more than " + most);
+    private void assertAtMost(Duration most, Duration reported, String what) {
+        assertTrue(
+                reported.compareTo(most.plus(MARGIN).plus(time().lag())) <= 0,
+                what + " is " + reported + ", more than " + most);
     }
 
     /** Checks what is left of {@link TestTime#LONG_TTL}, which began after the given time. */
     private void assertRestOfLongTtl(long startNanos, Duration reported, String what) {
         assertAtMost(TestTime.LONG_TTL, reported, what);
-        Duration least = TestTime.LONG_TTL.minus(time().since(startNanos)).minus(MARGIN);
+        Duration least =
+                TestTime.LONG_TTL.minus(time().since(startNanos)).minus(MARGIN).minus(time().lag());
         assertTrue(reported.compareTo(least) >= 0, what + " is " + reported + ", less than " + least);
     }
 
@@ -207,7 +210,7 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
         Lease live = acquireWithin(ttl, lock);
         assertEquals(LockMode.READ, live.mode());
 
-        time().elapse(ttl.multipliedBy(3).dividedBy(2));
+        time().outlast(ttl.multipliedBy(3).dividedBy(2));
 
         Ownership late = other.renewAsReader(dead);
         assertNotEquals(Ownership.HELD, late, "the renewal of a reader after its TTL");
@@ -241,7 +244,7 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
         client.read(shortened, ttl);
         client.release(leaving);
         assertContended(time().observe(joined, ttl, () -> client.tryWrite(shortened)));
-        time().elapse(ttl.plus(MARGIN));
+        time().outlast(ttl.plus(MARGIN));
 
         client.assertFree(shortened, "after the TTL of its remaining reader");
         assertContended(client.tryWrite(kept));
@@ -391,7 +394,7 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
         assertHeld(client.backend.release(writer));
         client.holdBack(written, TestTime.LONG_TTL);
 
-        time().elapse(BRIEF.plus(MARGIN));
+        time().outlast(BRIEF.plus(MARGIN));
 
         List.of(read, left, written).forEach(client::read);
     }
@@ -430,7 +433,7 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
                 .limit(ReadLeases.MAX_READERS - 1)
                 .toList();
         client.read(name, BRIEF);
-        time().elapse(BRIEF.plus(MARGIN));
+        time().outlast(BRIEF.plus(MARGIN));
 
         List<Acquisition> answers = together(Collections.nCopies(4, () -> client.tryRead(name)));
         assertEquals(1, answers.stream().filter(ReadWriteRules::isGranted).count(), "the grants of the last place");
@@ -584,7 +587,7 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
         client.release(third);
         tokens.add(group);
         tokens.add(client.grant(request(name).withTtl(BRIEF)));
-        time().elapse(BRIEF.plus(MARGIN));
+        time().outlast(BRIEF.plus(MARGIN));
 
         LockRequest repeated = request(name);
         OptionalLong last = client.grant(repeated);

@@ -20,6 +20,7 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.tck.internal.fixture.BackendRule;
+import io.polylock.tck.internal.fixture.EarlyExpiry;
 import io.polylock.tck.internal.fixture.ManagerRule;
 import io.polylock.tck.internal.fixture.Requests;
 import io.polylock.tck.internal.fixture.RuleGroup;
@@ -94,7 +95,8 @@ public abstract class AcquireRules extends RuleGroup {
             case NEW -> "a lock that was never held must be granted";
             case RELEASED -> "a lock is still taken after its release: the release must free it, and be committed";
             case EXPIRED ->
-                "a lock of " + time().scaled(BRIEF_TTL) + " is still taken " + AFTER_EXPIRY + " after its end:"
+                "a lock of " + time().scaled(BRIEF_TTL) + " is still taken " + AFTER_EXPIRY.plus(time().lag())
+                        + " after its end:"
                         + " its expiry is missing, is rounded to seconds, has another unit, or is compared with an old time";
         };
     }
@@ -114,7 +116,7 @@ public abstract class AcquireRules extends RuleGroup {
         for (Duration ttl : List.of(Duration.ofHours(10), Duration.ofMillis(10))) {
             assertContended(backend.tryAcquire(Requests.withLabel(environment().request(name, ttl), "refused")));
         }
-        time().elapse(Duration.ofMillis(200));
+        time().outlast(Duration.ofMillis(200));
 
         Duration left = TestTime.LONG_TTL.minus(time().since(start));
         LockRequest last = Requests.withLabel(environment().request(name, TestTime.LONG_TTL), "refused");
@@ -124,7 +126,7 @@ public abstract class AcquireRules extends RuleGroup {
                 "a held lock has become free: a contended request has changed its TTL");
         refused.freeIn().ifPresent(freeIn -> {
             assertTrue(
-                    freeIn.compareTo(left.plusMillis(100)) <= 0,
+                    freeIn.compareTo(left.plusMillis(100).plus(time().lag())) <= 0,
                     "freeIn is " + freeIn + ", but " + left
                             + " of the TTL remains: a contended request has changed its TTL, or the expiry is wrong");
             assertFalse(freeIn.isNegative() || freeIn.isZero(), "freeIn " + freeIn + " of a held lock is not positive");
@@ -196,11 +198,14 @@ public abstract class AcquireRules extends RuleGroup {
         for (int i = 0; i < 10; i++) {
             grantWithinTtl(backend, often);
         }
-        time().elapse(time().ttl().plus(ExpiryRules.GRACE));
+        time().outlast(time().ttl().plus(ExpiryRules.GRACE));
         assertTrue(
                 environment().isFree(backend, often.name().value()),
                 "a lock that was requested 10 times is still taken " + ExpiryRules.GRACE
                         + " after the end of the TTL that the last request restarted");
+        if (environment().variant().freeLock() == FreeLock.NEW) {
+            EarlyExpiry.checkIfLagging(this, backend, EarlyExpiry.Start.REPEATED_ACQUIRE);
+        }
     }
 
     private static void assertNoSmallerToken(Acquisition.Granted first, Acquisition later) {
@@ -290,7 +295,9 @@ public abstract class AcquireRules extends RuleGroup {
 
         assertTrue(time().since(start).compareTo(wait) >= 0, "the wait ended early, after " + time().since(start));
         assertEquals(name, timeout.lockName());
-        timeout.freeIn().ifPresent(left -> assertTrue(left.compareTo(TestTime.LONG_TTL) <= 0, "freeIn " + left));
+        timeout.freeIn()
+                .ifPresent(left ->
+                        assertTrue(left.compareTo(TestTime.LONG_TTL.plus(time().lag())) <= 0, "freeIn " + left));
         Optional<String> label = backend.feature(Inspection.class)
                 .flatMap(inspection -> inspection.inspect(holder.name(), TestTime.TIMEOUT))
                 .flatMap(Holder::label);

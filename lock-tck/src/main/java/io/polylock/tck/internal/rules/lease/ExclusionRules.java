@@ -165,6 +165,7 @@ public abstract class ExclusionRules extends RuleGroup {
     void exc4_everyCallerIsServedInTurn() throws Exception {
         String name = environment().newLockName();
 
+        Duration wait = LONG_WAIT.plus(time().lag().multipliedBy(2));
         List<WorkerThread<Hold>> callers = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             boolean releases = i % 2 == 0;
@@ -172,16 +173,15 @@ public abstract class ExclusionRules extends RuleGroup {
                     environment().lockWithoutRenewal(environment().manager(), name, time().ttl());
             callers.add(threads().start(() -> {
                 long invoked = time().nanos();
-                Lease lease = lock.acquire(LONG_WAIT);
+                Lease lease = lock.acquire(wait);
                 Hold hold = leases().hold(invoked, lease);
                 time().elapse(Duration.ofMillis(20));
                 return releases ? leases().release(hold, lease) : hold;
             }));
         }
 
-        List<Hold> history = callers.stream()
-                .map(caller -> threads().join(caller, LONG_WAIT))
-                .toList();
+        List<Hold> history =
+                callers.stream().map(caller -> threads().join(caller, wait)).toList();
         assertNoFindings(history);
         if (!history.stream().allMatch(Hold::lasted)) {
             throw new TooLateException("a lease ended before its validity was read");

@@ -41,6 +41,9 @@ final class ExpiryRace {
      */
     void run(Consumer<LockRequest> lateRequest, Consumer<LockRequest> check) {
         TestTime time = rule.time();
+        if (time.lag().isPositive()) {
+            return; // The moment of the expiry is unknown. The other race and WAY-15 remain.
+        }
         Duration ttl = time.scaled(Duration.ofMillis(10));
         int timely = 0;
         for (int round = 0; round < ROUNDS; round++) {

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck.internal.rules.lease;
 
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.tck.internal.fixture.BackendRule;
+import io.polylock.tck.internal.fixture.EarlyExpiry;
 import io.polylock.tck.internal.fixture.RuleGroup;
 import io.polylock.tck.internal.time.TestTime;
+import io.polylock.tck.internal.variant.FreeLock;
 import io.polylock.tck.internal.variant.OnEveryFreeLock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,12 +26,18 @@ public abstract class ExpiryRules extends RuleGroup {
     /** The longest time for which a lock may stay taken after the end of its TTL. A TTL rounded up to seconds exceeds it. */
     public static final Duration GRACE = Duration.ofMillis(400);
 
+    /** Memcached reads more than 30 days as a date, also if a backend has only rounded 30 days up. */
+    static final List<Duration> LONG_TTLS = List.of(Duration.ofDays(365), Duration.ofDays(30));
+
     @Test
     @OnEveryFreeLock
     @DisplayName(
             "EXP-1 MUST keep a lock for its TTL, exact to a fraction of a second, and then free it without a request from any client")
     void exp1_keepsTheLockForItsTtl() throws Exception {
         LockBackend backend = environment().backend();
+        if (environment().variant().freeLock() == FreeLock.NEW) {
+            EarlyExpiry.checkIfLagging(this, backend, EarlyExpiry.Start.ACQUIRE);
+        }
         Duration ttl = Duration.ofMillis(1_400); // 1 s if rounded down to seconds, 2 s if rounded up
         String name = freeLock(backend);
         long start = time().nanos();
@@ -36,10 +45,16 @@ public abstract class ExpiryRules extends RuleGroup {
         long granted = time().nanos();
         for (Duration at : new Duration[] {Duration.ofMillis(700), Duration.ofMillis(1_200)}) {
             time().elapse(at.minus(time().since(start)));
-            assertContended(time().observe(
-                            start, ttl, () -> backend.tryAcquire(environment().request(name, ttl))));
+            assertInstanceOf(
+                    Acquisition.Contended.class,
+                    time().observe(
+                                    start,
+                                    ttl,
+                                    () -> backend.tryAcquire(environment().request(name, ttl))),
+                    "a lock of " + ttl + " was free after " + at
+                            + ": the TTL is rounded down to seconds, or has another unit");
         }
-        time().elapse(ttl.plus(GRACE).minus(time().since(granted)));
+        time().outlast(ttl.plus(GRACE).minus(time().since(granted)));
         assertTrue(
                 environment().isFree(backend, name),
                 "a lock of " + ttl + " is still taken " + GRACE + " after its end");
@@ -52,7 +67,7 @@ public abstract class ExpiryRules extends RuleGroup {
     void exp2_theFirstRequestTakesAnExpiredLock() {
         String name = freeLock(environment().backend());
         acquire(environment().backend(), name, Duration.ofMillis(100));
-        time().elapse(Duration.ofMillis(250));
+        time().outlast(Duration.ofMillis(250));
 
         assertGranted(environment().backend().tryAcquire(environment().request(name, TestTime.LONG_TTL)));
     }
@@ -63,28 +78,46 @@ public abstract class ExpiryRules extends RuleGroup {
             "EXP-3 MUST accept every TTL from 10 ms to 365 days, including fractions of a millisecond, and MUST NOT keep a lock for a shorter time")
     void exp3_acceptsEveryTtl() throws Exception {
         LockBackend backend = environment().backend();
-        LockRequest longest = acquire(backend, freeLock(backend), Duration.ofDays(365));
-        assertContended(backend.tryAcquire(environment().request(longest.name().value(), TestTime.LONG_TTL)))
-                .freeIn()
-                .ifPresent(left -> assertTrue(
-                        left.compareTo(Duration.ofDays(364)) > 0,
-                        "the remaining TTL of a lock of 365 days is " + left));
-        assertHeld(backend.release(longest));
+        String longest = freeLock(backend);
+        for (Duration ttl : LONG_TTLS) {
+            LockRequest owner = acquire(backend, longest, ttl);
+            assertKeptLong(this, backend, owner);
+            assertHeld(backend.release(owner));
+        }
 
         // a store may write a round number with an exponent, and then refuse it as a TTL
-        assertHeld(backend.release(acquire(backend, longest.name().value(), Duration.ofSeconds(100_000))));
+        assertHeld(backend.release(acquire(backend, longest, Duration.ofSeconds(100_000))));
 
         String shortest = freeLock(backend);
         acquire(backend, shortest, Duration.ofMillis(10));
-        time().elapse(GRACE);
+        time().outlast(GRACE);
         assertTrue(environment().isFree(backend, shortest), "a lock of 10 ms is still taken after " + GRACE);
 
         Duration odd = time().scaled(Duration.ofMillis(40)).plusNanos(999_999);
         List<Duration> kept = new ArrayList<>();
-        for (String name : freeLocks(backend, 8)) {
+        for (String name : freeLocks(backend, samplesOfShortTtl(time()))) {
             kept.add(measureTtl(backend, name, odd));
             assertAtLeast(odd, kept, "the time for which a lock was kept");
         }
+    }
+
+    /** One sample is enough with a lag, because each lasts for seconds and {@link EarlyExpiry} looks closer. */
+    static int samplesOfShortTtl(TestTime time) {
+        return time.lag().isZero() ? 8 : 1;
+    }
+
+    /** Checks a lock that has just got one of the {@link #LONG_TTLS}. */
+    static void assertKeptLong(RuleGroup rule, LockBackend backend, LockRequest owner) {
+        String lock = "a lock of " + owner.ttl().toDays() + " days";
+        assertInstanceOf(
+                        Acquisition.Contended.class,
+                        backend.tryAcquire(
+                                rule.environment().request(owner.name().value(), TestTime.LONG_TTL)),
+                        lock
+                                + " was free at once: its TTL overflows, or the store reads a TTL of more than 30 days as a date")
+                .freeIn()
+                .ifPresent(left -> assertTrue(
+                        left.compareTo(owner.ttl().minusDays(1)) > 0, "the remaining TTL of " + lock + " is " + left));
     }
 
     /** Returns the time from before a lock was acquired until after another owner got it, which must not be less than the TTL. */
@@ -114,7 +147,7 @@ public abstract class ExpiryRules extends RuleGroup {
             acquire(backend, other, ttl);
             assertContended(time().observe(
                             start, ttl, () -> backend.tryAcquire(environment().request(other, TestTime.LONG_TTL))));
-            time().elapse(Duration.ofMillis(150));
+            time().outlast(Duration.ofMillis(150));
             acquire(backend, other, TestTime.LONG_TTL);
         }
     }
@@ -135,8 +168,9 @@ public abstract class ExpiryRules extends RuleGroup {
 
             refused.freeIn()
                     .ifPresent(left -> assertTrue(
-                            left.compareTo(TestTime.LONG_TTL) <= 0
+                            left.compareTo(TestTime.LONG_TTL.plus(time().lag())) <= 0
                                     && left.compareTo(TestTime.LONG_TTL
+                                                    .minus(time().lag())
                                                     .minus(took)
                                                     .minusMillis(1))
                                             >= 0,

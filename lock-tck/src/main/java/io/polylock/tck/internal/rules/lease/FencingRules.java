@@ -17,6 +17,7 @@ import io.polylock.tck.internal.fixture.BackendRule;
 import io.polylock.tck.internal.fixture.BreaksStore;
 import io.polylock.tck.internal.fixture.ManagerRule;
 import io.polylock.tck.internal.fixture.RuleGroup;
+import io.polylock.tck.internal.harness.StoreLimits;
 import io.polylock.tck.internal.time.TestTime;
 import io.polylock.tck.internal.time.WorkerThread;
 import io.polylock.tck.internal.variant.OnEveryFreeLock;
@@ -85,7 +86,7 @@ public abstract class FencingRules extends RuleGroup {
     private long grantAndLetExpire(long previous, LockBackend backend, String name) {
         Duration ttl = time().scaled(SHORT);
         long token = grantAfter(previous, backend, environment().request(name, ttl));
-        time().elapse(ttl.plus(SHORT));
+        time().outlast(ttl.plus(SHORT));
         return token;
     }
 
@@ -100,7 +101,7 @@ public abstract class FencingRules extends RuleGroup {
         String name = freeLock(backend);
         Lease lease = acquireShortLease(manager, name, time().scaled(SHORT));
         long token = token(lease);
-        time().elapse(time().scaled(SHORT).plus(SHORT));
+        time().outlast(time().scaled(SHORT).plus(SHORT));
         Lease successor = assertAcquired(environment()
                 .lockWithoutRenewal(environment().manager(), name, TestTime.LONG_TTL)
                 .tryAcquire());
@@ -136,6 +137,7 @@ public abstract class FencingRules extends RuleGroup {
     void fen4_tokensFollowTheOrderOfLeases() {
         backendWithFencing();
         String name = environment().newLockName();
+        Duration wait = Duration.ofMinutes(1).plus(time().lag().multipliedBy(4));
         Collection<Hold> history = new ConcurrentLinkedQueue<>();
 
         List<WorkerThread<Void>> threads = new ArrayList<>();
@@ -146,7 +148,7 @@ public abstract class FencingRules extends RuleGroup {
                 for (int round = 0; round < 10; round++) {
                     boolean expires = round == 5;
                     long invoked = time().nanos();
-                    Lease lease = (expires ? lock.withTtl(time().ttl()) : lock).acquire(Duration.ofMinutes(1));
+                    Lease lease = (expires ? lock.withTtl(time().ttl()) : lock).acquire(wait);
                     Hold hold = leases().hold(invoked, lease);
                     assertFalse(hold.tokens().isEmpty(), "a grant has no fencing token");
                     time().elapse(Duration.ofNanos(1_000)); // a lease without a duration has no place in the order
@@ -155,7 +157,7 @@ public abstract class FencingRules extends RuleGroup {
                 return null;
             }));
         }
-        threads.forEach(thread -> threads().join(thread, Duration.ofMinutes(1)));
+        threads.forEach(thread -> threads().join(thread, wait));
 
         assertEquals(40, history.size());
         assertNoFindings(history);
@@ -168,6 +170,7 @@ public abstract class FencingRules extends RuleGroup {
     @DisplayName("FEN-5 MUST give larger fencing tokens even after the store has lost all its data")
     void fen5_tokensIncreaseAfterALossOfData() {
         LockBackend backend = backendWithFencing();
+        environment().requireTokensOfClock();
         String name = freeLock(backend);
 
         long token = 0;
@@ -211,10 +214,14 @@ public abstract class FencingRules extends RuleGroup {
         long other = grant(backend, environment().request(environment().newLockName(), TestTime.LONG_TTL));
 
         assertTrue(first > 0 && other < Fencing.TOKEN_LIMIT, first + ", " + other);
+        if (environment().limits().has(StoreLimits.Limit.COUNTER_TOKENS)) {
+            return;
+        }
         assertTrue(
                 other - first >= 40_000,
                 "the first token " + other + " of a new lock does not follow the clock, because another lock had token "
-                        + first + " 50 ms earlier; after a loss of data the store would repeat tokens");
+                        + first + " 50 ms earlier; after a loss of data the store would repeat tokens."
+                        + " If the tokens are a counter of the store, override hasCounterTokens(), or pass --counter-tokens");
         long next = grantAndLetExpire(first, backend, known.name().value());
         assertTrue(
                 next - first >= 40_000,

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.polylock.DistributedLock;
+import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
@@ -14,12 +15,14 @@ import io.polylock.tck.internal.fixture.ManagerRule;
 import io.polylock.tck.internal.fixture.RuleGroup;
 import io.polylock.tck.internal.probe.FaultyBackend;
 import io.polylock.tck.internal.time.TestTime;
+import io.polylock.tck.internal.variant.FreeLock;
 import io.polylock.tck.internal.variant.OnEveryFreeLock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.opentest4j.AssertionFailedError;
 
 /** INP: the checks of names, TTLs and waits. */
 public abstract class InputRules extends RuleGroup {
@@ -97,6 +100,12 @@ public abstract class InputRules extends RuleGroup {
                 "../a",
                 "\u200b",
                 "\ufeff"));
+        if (environment().variant().freeLock() == FreeLock.NEW) {
+            SimilarNames.convertible()
+                    .filter(name -> !names.contains(name))
+                    .toList()
+                    .forEach(names::add);
+        }
         names.replaceAll(name -> unique + name);
         // names that a backend may derive from another name for keys of its own
         names.addAll(List.of(unique, unique + ":fence", unique + ":token", "{" + unique + "}:token"));
@@ -161,5 +170,23 @@ public abstract class InputRules extends RuleGroup {
                 IllegalArgumentException.class,
                 () -> lock.withTtl(time().ttl()).withMinValidity(time().ttl()).tryAcquire());
         assertEquals(0, backend.acquires.get());
+    }
+
+    @Test
+    @ManagerRule
+    @DisplayName("INP-5 MUST keep locks separate whose names have the same checksum or the same short hash")
+    void inp5_namesWithTheSameHashAreSeparate() throws InterruptedException {
+        LockManager manager = environment().manager();
+        for (ShortHash hash : ShortHash.values()) {
+            List<String> names = hash.collision(environment().newLockName());
+            try (Lease _ = assertAcquired(manager.lock(names.get(0)).tryAcquire())) {
+                manager.lock(names.get(1))
+                        .tryAcquire()
+                        .orElseThrow(() ->
+                                new AssertionFailedError("the names " + names + " are one lock, and have the same "
+                                        + hash + ": a key must contain the whole name, or a hash of at least 128 bits"))
+                        .close();
+            }
+        }
     }
 }

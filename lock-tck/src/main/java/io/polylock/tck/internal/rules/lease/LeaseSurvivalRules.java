@@ -169,6 +169,7 @@ public abstract class LeaseSurvivalRules extends WaitingRuleGroup {
             time().elapse(Duration.ofMillis(100));
             free = environment().isFree(other, name);
         }
+        free = free || time().within(time().lag(), () -> environment().isFree(other, name));
         assertTrue(free, "a lease that no code can release is still renewed");
     }
 

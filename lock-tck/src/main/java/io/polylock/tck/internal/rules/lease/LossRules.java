@@ -207,7 +207,7 @@ public abstract class LossRules extends RuleGroup {
         assertTrue(
                 time().since(start).compareTo(longest) >= 0,
                 "the lease was lost too early, after " + time().since(start));
-        time().eventually(
+        time().untilExpiry(
                         "the stored lock ends",
                         ttl().plus(TestTime.TIMEOUT),
                         () -> environment().isFree(other, name));

@@ -72,7 +72,7 @@ public abstract class ProcessRules extends RuleGroup {
 
         Hold killed = assertKeptAfter(holder::kill, holder, waiter, name);
 
-        Hold nextHolder = waiter.report(TAKE_OVER).hold();
+        Hold nextHolder = waiter.report(TAKE_OVER.plus(time().lag())).hold();
 
         assertNoFindings(List.of(killed, nextHolder));
     }
@@ -126,7 +126,7 @@ public abstract class ProcessRules extends RuleGroup {
         String name = environment().newLockName();
 
         assertKeptAfter(stopped::stop, stopped, waiter, name);
-        waiter.report(TAKE_OVER);
+        waiter.report(TAKE_OVER.plus(time().lag()));
         stopped.send(Command.REPORT); // the process answers as soon as it continues
         stopped.resume();
 
@@ -226,7 +226,7 @@ public abstract class ProcessRules extends RuleGroup {
         assertEquals(0, longLease.exitCode(TestTime.TIMEOUT));
         assertFalse(environment().isFree(environment().backend(), longName), "the lock was freed when the JVM ended");
         waiter.send(Command.ACQUIRE, name, TestTime.LONG_TTL.toMillis());
-        Hold nextHolder = waiter.report(TAKE_OVER).hold();
+        Hold nextHolder = waiter.report(TAKE_OVER.plus(time().lag())).hold();
 
         assertNoFindings(List.of(ended, nextHolder));
     }
@@ -259,7 +259,7 @@ public abstract class ProcessRules extends RuleGroup {
                         "this JVM got the lock of " + holder + SETTINGS)
                 .freeIn()
                 .ifPresent(left -> assertTrue(
-                        left.compareTo(TestTime.LONG_TTL) <= 0,
+                        left.compareTo(TestTime.LONG_TTL.plus(time().lag())) <= 0,
                         "the lock of " + holder + " has a remaining TTL of " + left + SETTINGS));
         holder.send(Command.RELEASE);
         assertEquals(ReleaseOutcome.RELEASED.name(), holder.answer(ANSWER_TIMEOUT));
@@ -272,7 +272,8 @@ public abstract class ProcessRules extends RuleGroup {
             "PRO-7 MUST NOT let the wall clock of a process decide when a lock expires or change the order of its fencing tokens, whether this clock is ahead or behind")
     void pro7_theWallClockOfAProcessChangesNothing(@TempDir Path directory) throws Exception {
         // small, because certificates and signed requests need a clock that is roughly right
-        Duration offset = time().scaled(Duration.ofSeconds(10));
+        Duration offset =
+                time().scaled(Duration.ofSeconds(10)).plus(time().lag().multipliedBy(3));
         List<WorkerProcess> workers =
                 environment().shiftedWorkerProcesses(List.of(offset, offset.negated()), directory);
         List<ShiftedWorker> shifted = List.of(
@@ -294,12 +295,12 @@ public abstract class ProcessRules extends RuleGroup {
 
         shifted.forEach(worker -> worker.process().send(Command.ACQUIRE, worker.lock(), ttl.toMillis()));
         shifted.forEach(worker -> assertHolds(worker, worker.process().report(ANSWER_TIMEOUT), backend));
-        time().elapse(ttl); // from then on only renewals keep the locks
+        time().outlast(ttl); // from then on only renewals keep the locks
         shifted.forEach(worker -> assertHolds(worker, worker.process().currentReport(ANSWER_TIMEOUT), backend));
 
         workers.forEach(WorkerProcess::kill);
         for (ShiftedWorker worker : shifted) {
-            time().eventually(
+            time().untilExpiry(
                             "the lock of " + worker + " expires after its TTL of " + TestTime.millis(ttl),
                             ttl.plus(lessThanOffset),
                             () -> environment().isFree(backend, worker.lock()));

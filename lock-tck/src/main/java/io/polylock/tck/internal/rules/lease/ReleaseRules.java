@@ -70,7 +70,7 @@ public abstract class ReleaseRules extends RuleGroup {
         LockBackend backend = environment().backend();
         String name = environment().newLockName();
         LockRequest late = acquire(backend, name, SHORT);
-        time().elapse(SHORT.multipliedBy(2));
+        time().outlast(SHORT.multipliedBy(2));
         LockRequest successor = acquire(backend, name, TestTime.LONG_TTL);
 
         assertEquals(Ownership.OTHER_OWNER, backend.release(late), "the answer to a late holder");
@@ -102,7 +102,7 @@ public abstract class ReleaseRules extends RuleGroup {
         LockRequest released = acquire(backend, environment().newLockName(), TestTime.LONG_TTL);
         assertHeld(backend.release(released));
         LockRequest expired = acquire(backend, environment().newLockName(), SHORT);
-        time().elapse(SHORT.multipliedBy(2));
+        time().outlast(SHORT.multipliedBy(2));
         for (LockRequest last : List.of(released, expired)) {
             String state = last.equals(released) ? "released" : "expired";
             assertEquals(
@@ -182,7 +182,7 @@ public abstract class ReleaseRules extends RuleGroup {
         LockManager manager = environment().manager();
         String name = environment().newLockName();
         Lease late = acquireShortLease(manager, name, time().scaled(SHORT));
-        time().elapse(time().scaled(SHORT).plus(SHORT));
+        time().outlast(time().scaled(SHORT).plus(SHORT));
         Lease successor = assertAcquired(environment()
                 .lockWithoutRenewal(environment().manager(), name, TestTime.LONG_TTL)
                 .tryAcquire());
@@ -207,7 +207,7 @@ public abstract class ReleaseRules extends RuleGroup {
         LockManager manager = environment().manager();
         String name = environment().newLockName();
         Lease earlier = acquireShortLease(manager, name, time().scaled(SHORT));
-        time().elapse(time().scaled(SHORT).plus(SHORT));
+        time().outlast(time().scaled(SHORT).plus(SHORT));
         Lease later = assertAcquired(environment()
                 .lockWithoutRenewal(manager, name, TestTime.LONG_TTL)
                 .tryAcquire());
@@ -299,7 +299,7 @@ public abstract class ReleaseRules extends RuleGroup {
                 time().elapse(Duration.ofMillis(3));
             }
         } catch (TooLateException validityEnded) {
-            time().eventually(
+            time().untilExpiry(
                             "the lock ends by the TTL of its owner",
                             TestTime.TIMEOUT,
                             () -> environment().isFree(backend, name));

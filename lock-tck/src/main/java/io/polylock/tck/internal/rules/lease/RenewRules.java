@@ -14,6 +14,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
 import io.polylock.tck.internal.fixture.BackendRule;
+import io.polylock.tck.internal.fixture.EarlyExpiry;
 import io.polylock.tck.internal.fixture.Requests;
 import io.polylock.tck.internal.fixture.RuleGroup;
 import io.polylock.tck.internal.time.TestTime;
@@ -48,6 +49,7 @@ public abstract class RenewRules extends RuleGroup {
     @DisplayName("REN-1 MUST restart the TTL when the owner renews its lock, and answer HELD")
     void ren1_restartsTheTtl() throws Exception {
         LockBackend backend = environment().backend();
+        EarlyExpiry.checkIfLagging(this, backend, EarlyExpiry.Start.RENEWAL);
         // 400 ms more than whole seconds, also in a repetition, so that rounding up exceeds the grace
         Duration ttl = Duration.ofSeconds(time().ttl().toMillis() / 500).plusMillis(400);
         String name = environment().newLockName();
@@ -61,11 +63,11 @@ public abstract class RenewRules extends RuleGroup {
         time().elapse(ttl.multipliedBy(3).dividedBy(4));
         assertContended(time().observe(
                         renewed, ttl, () -> backend.tryAcquire(environment().request(name, ttl))));
-        time().elapse(ttl.plus(ExpiryRules.GRACE).minus(time().since(answered)));
+        time().outlast(ttl.plus(ExpiryRules.GRACE).minus(time().since(answered)));
         assertTrue(
                 environment().isFree(backend, name),
                 "a lock that was renewed for " + ttl + " is still taken " + ExpiryRules.GRACE + " after its end");
-        time().requireWithin(renewed, ttl.plus(time().scaled(Duration.ofMillis(600))));
+        time().requireWithin(renewed, ttl.plus(time().lag()).plus(time().scaled(Duration.ofMillis(600))));
     }
 
     @Test
@@ -74,7 +76,7 @@ public abstract class RenewRules extends RuleGroup {
         LockBackend backend = environment().backend();
         String name = environment().newLockName();
         LockRequest late = acquire(backend, name, SHORT);
-        time().elapse(SHORT.multipliedBy(2));
+        time().outlast(SHORT.multipliedBy(2));
         long start = time().nanos();
         acquire(backend, name, time().ttl());
 
@@ -84,7 +86,7 @@ public abstract class RenewRules extends RuleGroup {
                 () -> backend.renew(late.withTtl(TestTime.LONG_TTL)),
                 "a renewal by a late holder");
 
-        time().eventually(
+        time().untilExpiry(
                         "the successor's TTL ends",
                         TestTime.TIMEOUT,
                         () -> environment().isFree(backend, name));
@@ -97,7 +99,7 @@ public abstract class RenewRules extends RuleGroup {
                     backend.renew(Requests.withSimilarOwner(holder, digit)),
                     "a renewal with an owner token that differs from the holder's in digit " + digit + " of 0 to 31");
         }
-        time().elapse(Duration.ofMillis(50));
+        time().outlast(Duration.ofMillis(50));
         assertEquals(
                 Ownership.HELD,
                 backend.release(holder),
@@ -129,8 +131,8 @@ public abstract class RenewRules extends RuleGroup {
         for (int sample = 0; sample < 5; sample++) {
             long start = time().nanos();
             LockRequest justExpired = acquire(backend, environment().newLockName(), SHORT);
-            long ended = time().nanos() + SHORT.toNanos();
-            time().elapse(SHORT.plusMillis(20));
+            long ended = time().nanos() + SHORT.plus(time().lag()).toNanos();
+            time().outlast(SHORT.plusMillis(20));
             // an exception is also correct: a quorum may not know the owner while its nodes end the lock one after
             // another
             assertNotEquals(
@@ -138,7 +140,7 @@ public abstract class RenewRules extends RuleGroup {
                     ownershipIfAnswered(() -> backend.renew(justExpired)),
                     "a renewal 20 ms after the end of the TTL");
             time().requireWithin(ended, time().scaled(SHORT));
-            if (time().since(start).compareTo(SHORT.plusMillis(45)) < 0) {
+            if (time().lag().isPositive() || time().since(start).compareTo(SHORT.plusMillis(45)) < 0) {
                 return;
             }
         }
@@ -153,7 +155,7 @@ public abstract class RenewRules extends RuleGroup {
 
         assertHeld(backend.renew(owner.withTtl(SHORT)));
 
-        time().elapse(SHORT.multipliedBy(2));
+        time().outlast(SHORT.multipliedBy(2));
         assertFalse(environment().isFree(backend, owner.name().value()), "a renewal has shortened the TTL of its lock");
         assertHeld(backend.release(owner));
     }
@@ -169,7 +171,7 @@ public abstract class RenewRules extends RuleGroup {
             assertHeldWithin(renewed, owner.ttl(), () -> backend.renew(owner));
             renewed = sent;
         }
-        time().eventually(
+        time().untilExpiry(
                         "the lock is free one TTL after its last renewal, which must replace the expiry and not add to it",
                         TestTime.TIMEOUT,
                         () -> environment().isFree(backend, owner.name().value()));
@@ -211,7 +213,7 @@ public abstract class RenewRules extends RuleGroup {
                         ttl,
                         () -> backend.tryAcquire(
                                 environment().request(held.name().value(), ttl))));
-        time().elapse(ttl);
+        time().outlast(ttl);
         assertHeld(backend.release(extended));
         assertTrue(environment().isFree(backend, others), "a batch extended a lock that another owner held");
     }
@@ -223,7 +225,7 @@ public abstract class RenewRules extends RuleGroup {
         }
         LockRequest late = acquire(backend, environment().newLockName(), SHORT);
         LockRequest expired = acquire(backend, environment().newLockName(), SHORT);
-        time().elapse(SHORT.multipliedBy(2));
+        time().outlast(SHORT.multipliedBy(2));
         LockRequest successor = acquire(backend, late.name().value(), TestTime.LONG_TTL);
         LockRequest notShortened = acquire(backend, environment().newLockName(), TestTime.LONG_TTL);
         LockRequest last =
@@ -247,7 +249,7 @@ public abstract class RenewRules extends RuleGroup {
                 expected.values(), renewAll(batch, List.copyOf(expected.keySet())), "the results of a batch");
 
         assertTrue(environment().isFree(backend, expired.name().value()), "a batch restored a lock that had expired");
-        time().elapse(SHORT.multipliedBy(2));
+        time().outlast(SHORT.multipliedBy(2));
         assertHeld(backend.release(notShortened));
         assertContended(backend.tryAcquire(environment().request(last.name().value(), SHORT)))
                 .freeIn()
@@ -288,7 +290,7 @@ public abstract class RenewRules extends RuleGroup {
                             environment().request(successor.name().value(), SHORT)))
                     .freeIn()
                     .ifPresent(left -> assertTrue(
-                            left.compareTo(successor.ttl().plusSeconds(1)) <= 0,
+                            left.compareTo(successor.ttl().plusSeconds(1).plus(time().lag())) <= 0,
                             "a late renewal extended the lock of its successor from " + successor.ttl() + " to " + left
                                     + ": the write itself must compare the owner token"));
             assertHeld(other.release(successor));
@@ -326,19 +328,19 @@ public abstract class RenewRules extends RuleGroup {
     void ren9_acceptsEveryTtl() {
         LockBackend backend = environment().backend();
         LockRequest longest = acquire(backend, environment().newLockName(), TestTime.LONG_TTL);
-        assertHeld(backend.renew(longest.withTtl(Duration.ofDays(365))));
+        for (Duration ttl : ExpiryRules.LONG_TTLS.reversed()) {
+            assertHeld(backend.renew(longest.withTtl(ttl)));
+            ExpiryRules.assertKeptLong(this, backend, longest.withTtl(ttl));
+        }
         assertHeld(backend.renew(longest.withTtl(Duration.ofMillis(10))));
-        assertContended(backend.tryAcquire(environment().request(longest.name().value(), TestTime.LONG_TTL)))
-                .freeIn()
-                .ifPresent(left -> assertTrue(
-                        left.compareTo(Duration.ofDays(364)) > 0,
-                        "the remaining TTL after a renewal for 365 days is " + left));
+        ExpiryRules.assertKeptLong(this, backend, longest.withTtl(ExpiryRules.LONG_TTLS.getFirst()));
         assertHeld(backend.release(longest));
 
         Duration ttl = time().scaled(Duration.ofMillis(50));
         Duration odd = ttl.plusNanos(10_999_999);
+        int samples = ExpiryRules.samplesOfShortTtl(time());
         List<Duration> kept = new ArrayList<>();
-        for (int round = 0; round < 40 && kept.size() < 8; round++) {
+        for (int round = 0; round < 40 && kept.size() < samples; round++) {
             long acquired = time().nanos();
             LockRequest owner = acquire(backend, environment().newLockName(), ttl);
             long start = time().nanos();
@@ -350,7 +352,7 @@ public abstract class RenewRules extends RuleGroup {
                         ttl, List.of(time().since(acquired)), "the time until the owner could not renew its lock");
             }
         }
-        if (kept.size() < 8) {
+        if (kept.size() < samples) {
             throw new TooLateException(
                     "only " + kept.size() + " of 40 renewals arrived within a TTL of " + TestTime.millis(ttl));
         }

@@ -10,6 +10,8 @@ import io.polylock.tck.internal.time.TestTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.opentest4j.AssertionFailedError;
 
 /** Acquires free locks with similar names, and reports which two of them a backend takes for one lock. */
@@ -22,6 +24,19 @@ final class SimilarNames {
             "a new lock with a long name is not granted: if the backend or the store cuts names, an earlier run may hold it";
 
     private SimilarNames() {}
+
+    /** Returns names that become equal if a backend replaces, drops, escapes or normalises the characters that its store does not allow. */
+    static Stream<String> convertible() {
+        Stream<String> signs = IntStream.rangeClosed(' ', '~')
+                .filter(sign -> !Character.isLetterOrDigit(sign))
+                .mapToObj(Character::toString);
+        Stream<String> repeated = Stream.of("", "  ", "__", "--", "//", "/./", "/x/../", "1", "01");
+        Stream<String> escaped = Stream.of("%20", "%2F", "%2f", "_20", "\\ ", "\\x20", "&#32;", "&amp;");
+        Stream<String> beyondAscii =
+                Stream.of("e", "\u00e9", "\u00e8", "\uff45", "\u00a0", "\ufffd", "\ud55c", "\uae00");
+        return Stream.of(signs, repeated, escaped, beyondAscii)
+                .flatMap(middles -> middles.map(middle -> "a" + middle + "b"));
+    }
 
     static List<LockRequest> acquireAll(RuleGroup rule, LockBackend backend, List<String> names) {
         List<LockRequest> held = new ArrayList<>();
@@ -58,6 +73,6 @@ final class SimilarNames {
         return pair
                 + (one.strip().equals(other.strip())
                         ? "ignores blanks at the end of a name"
-                        : "converts or cuts names");
+                        : "replaces or drops characters, or cuts names: encode them without loss, or use a hash of at least 128 bits");
     }
 }

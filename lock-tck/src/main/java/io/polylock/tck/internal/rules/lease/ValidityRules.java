@@ -119,9 +119,15 @@ public abstract class ValidityRules extends RuleGroup {
 
             for (long sent = time().nanos(); !leases().isTakenOver(lease, other); sent = time().nanos()) {
                 sawTheEnd |= sent - endBegins >= 0;
-                assertTrue(time().since(endBegins).compareTo(TestTime.TIMEOUT) < 0, "the lock did not become free");
+                assertTrue(
+                        time().since(endBegins).compareTo(TestTime.TIMEOUT.plus(time().lag())) < 0,
+                        "the lock did not become free");
                 // halves the distance to the end of the validity, and polls from there
-                time().elapse(Duration.ofNanos(Math.max(200_000, (endBegins - time().nanos()) / 2)));
+                Duration pause = Duration.ofNanos(Math.max(200_000, (endBegins - time().nanos()) / 2));
+                time().elapse(
+                                sawTheEnd && !lease.isHeld()
+                                        ? pause.plus(time().lag().dividedBy(200))
+                                        : pause);
             }
         }
 
@@ -226,7 +232,8 @@ public abstract class ValidityRules extends RuleGroup {
     void hon8_validitiesDoNotOverlap() {
         String name = environment().newLockName();
         Collection<Hold> history = new ConcurrentLinkedQueue<>();
-        int wanted = 40;
+        int wanted = time().lag().isZero() ? 40 : 3;
+        Duration limit = TestTime.TIMEOUT.plus(time().lag().multipliedBy(wanted));
         Duration ttl = time().scaled(Duration.ofMillis(10));
         long start = time().nanos();
 
@@ -237,7 +244,7 @@ public abstract class ValidityRules extends RuleGroup {
             DistributedLock lock =
                     environment().lockWithoutRenewal(environment().manager(backend), name, ttl);
             holders.add(threads().start(() -> {
-                while (history.size() < wanted && time().since(start).compareTo(TestTime.TIMEOUT) < 0) {
+                while (history.size() < wanted && time().since(start).compareTo(limit) < 0) {
                     long invoked = time().nanos();
                     try {
                         lock.tryAcquire()
@@ -247,12 +254,12 @@ public abstract class ValidityRules extends RuleGroup {
                     } catch (LockBackendException grantedTooLate) {
                         backend.assertNoPromptFailure();
                     }
-                    time().elapse(Duration.ofNanos(200_000));
+                    time().pauseBeforeExpiry(Duration.ofNanos(200_000));
                 }
                 return null;
             }));
         }
-        holders.forEach(holder -> threads().join(holder, TestTime.TIMEOUT.multipliedBy(6)));
+        holders.forEach(holder -> threads().join(holder, limit.multipliedBy(6)));
 
         assertNoFindings(history);
         if (history.size() < wanted) {

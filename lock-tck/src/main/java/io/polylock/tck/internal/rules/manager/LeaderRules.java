@@ -80,7 +80,7 @@ public abstract class LeaderRules extends WaitingRuleGroup {
             awaitInterrupt();
         });
 
-        Succession found = threads().join(succession, TestTime.TIMEOUT.plus(ttl));
+        Succession found = threads().join(succession, TestTime.TIMEOUT.plus(ttl).plus(time().lag()));
         assertFalse(found.twoLeaders(), "two candidates lead at the same time");
         boolean wasInTime = threads().join(heldAtInterrupt, TestTime.TIMEOUT);
         time().assertInTime(found.predecessorInterrupted(), "the successor started before the leader was interrupted");

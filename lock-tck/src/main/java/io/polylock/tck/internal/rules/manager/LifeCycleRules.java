@@ -123,7 +123,7 @@ public abstract class LifeCycleRules extends RuleGroup {
         time().requireWithin(start, ttl.dividedBy(2)); // otherwise the lease may expire without the close
         time().eventually("the loss is reported", TestTime.TIMEOUT, () -> losses.equals(List.of(LossCause.CLOSED)));
         assertThrows(LeaseLostException.class, lease::close);
-        time().eventually(
+        time().untilExpiry(
                         "the stored lock ends",
                         TestTime.TIMEOUT,
                         () -> environment().isFree(other, name));

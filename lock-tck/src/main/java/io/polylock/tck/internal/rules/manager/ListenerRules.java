@@ -157,7 +157,7 @@ public abstract class ListenerRules extends WaitingRuleGroup {
                         "the loss is reported",
                         TestTime.TIMEOUT,
                         () -> !listener.all(LockEvent.Lost.class).isEmpty());
-        time().elapse(time().ttl().multipliedBy(5).dividedBy(4).minus(time().since(granted)));
+        time().outlast(time().ttl().multipliedBy(5).dividedBy(4).minus(time().since(granted)));
         lease.release();
         time().eventually(
                         "the release is reported",

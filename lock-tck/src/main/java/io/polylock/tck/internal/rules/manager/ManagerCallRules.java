@@ -219,7 +219,7 @@ public abstract class ManagerCallRules extends WaitingRuleGroup {
             boolean free = time().observe(start, minHold, () -> other.tryAcquire(probe)) instanceof Acquisition.Granted;
             assertFalse(free, "the lock is free before the end of its minimum hold");
         }
-        time().eventually(
+        time().untilExpiry(
                         "the lock is free after its minimum hold",
                         TestTime.TIMEOUT,
                         () -> environment().isFree(other, lock.name()));
@@ -266,7 +266,7 @@ public abstract class ManagerCallRules extends WaitingRuleGroup {
         LockRequest probe = environment().request(backend.lastAnsweredName(), TestTime.LONG_TTL);
         boolean free = time().observe(start, minHold, () -> other.tryAcquire(probe)) instanceof Acquisition.Granted;
         assertFalse(free, "closing the manager freed the lock");
-        time().eventually(
+        time().untilExpiry(
                         "the stored lock ends with its minimum hold",
                         TestTime.TIMEOUT,
                         () -> environment().isFree(other, probe.name().value()));

@@ -113,7 +113,12 @@ public abstract class PermitRules extends WaitingRuleGroup {
 
         backend.onRenew = FaultyBackend.Fault.LOSE_REQUEST;
         for (int i = 0; i < held.size(); i++) {
-            assertEnded(held, threads().join(other.acquireAsync(LONG_WAIT), TestTime.TIMEOUT.plus(ttl)));
+            assertEnded(
+                    held,
+                    threads()
+                            .join(
+                                    other.acquireAsync(LONG_WAIT),
+                                    TestTime.TIMEOUT.plus(ttl).plus(time().lag())));
         }
     }
 

@@ -119,7 +119,9 @@ public abstract class WaitRules extends WaitingRuleGroup {
 
         WorkerThread<Lease> waiter = threads().start(() -> queue.lock.acquire(LONG_WAIT));
 
-        Duration bound = reportsExpiry ? time().ttl() : time().ttl().plus(SAFETY_POLL);
+        Duration bound = reportsExpiry && time().lag().isZero()
+                ? time().ttl()
+                : time().ttl().plus(time().lag()).plus(SAFETY_POLL);
         threads().join(waiter, bound.plus(TestTime.BEFORE_SAFETY_POLL)).close();
     }
 
