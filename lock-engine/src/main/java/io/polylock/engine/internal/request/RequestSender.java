@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -29,7 +28,6 @@ public final class RequestSender {
     private final Optional<ServerLimiters> requestThreads;
     private final Optional<VirtualCallers> callers;
     private final AtomicInteger inFlight = new AtomicInteger();
-    private final BiConsumer<Object, Throwable> ended = (_, _) -> inFlight.decrementAndGet();
 
     private RequestSender(Store store, Optional<ServerLimiters> requestThreads, Optional<VirtualCallers> callers) {
         this.store = store;
@@ -104,7 +102,7 @@ public final class RequestSender {
         }
         CompletableFuture<T> answer = nonBlocking.apply(requestThreads.get());
         inFlight.incrementAndGet();
-        CompletableFuture<T> _ = answer.whenComplete(ended);
+        CompletableFuture<T> _ = answer.whenComplete((_, _) -> inFlight.decrementAndGet());
         return answer;
     }
 }
