@@ -23,7 +23,7 @@ final class ProgressCheck {
     /** For a few round trips and late starts of tasks. */
     private static final long SLACK = Duration.ofMillis(60).toNanos();
 
-    // The times of "Waiting" in docs/development/internals.md. Polls vary by 20 %.
+    // The times of "Waiting" in the Javadoc of the package queue. Polls vary by 20 %.
     private static final long LONGEST_PAUSE = Duration.ofMillis(500).toNanos();
     private static final long LONGEST_POLL = Duration.ofMillis(1_200).toNanos();
     private static final long SAFETY_POLL = Duration.ofSeconds(6).toNanos();

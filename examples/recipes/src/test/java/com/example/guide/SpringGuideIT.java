@@ -83,20 +83,16 @@ class SpringGuideIT {
             return new JdbcTransactionManager(dataSource);
         }
 
-        // snippet: own-manager
         @Bean
         LockManager locks(
                 ManagerOptions options, Environment environment) { // the options have the listeners and metrics
             return LockManager.open(environment.getRequiredProperty("shop.locks"), options);
         }
-        // end
 
-        // snippet: translator
         @Bean
         LockTimeoutTranslator busy() {
             return (timeout, method, arguments) -> new IllegalStateException(method.getName() + " is busy", timeout);
         }
-        // end
     }
 
     static class Bank {
@@ -144,12 +140,10 @@ class SpringGuideIT {
         }
         // end
 
-        // snippet: unfenced
         @Locked(value = "card-terminal", fenced = false)
         public void useTerminal(Runnable payment) {
             payment.run();
         }
-        // end
 
         // snippet: reactive
         @Locked(value = "statements", key = "#id", waitFor = "0s")

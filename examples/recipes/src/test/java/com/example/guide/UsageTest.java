@@ -40,17 +40,12 @@ class UsageTest {
 
     private final Invoices invoices = new Invoices(locks);
 
-    // snippet: try
-    String cleanUp() throws InterruptedException {
-        Optional<Lease> attempt = locks.lock("cleanup").tryAcquire(); // or tryAcquire(Duration.ofSeconds(5))
-        if (attempt.isEmpty()) {
-            return "another process is cleaning up";
-        }
-        try (Lease lease = attempt.get()) {
-            return "cleaned up under " + lease.lockName();
-        }
+    boolean cleanUp(Runnable work) {
+        // snippet: try
+        boolean hasRun = locks.lock("cleanup").tryRun(lease -> work.run());
+        // end
+        return hasRun;
     }
-    // end
 
     // snippet: failures
     String sendOrExplain(long order) {
@@ -69,7 +64,6 @@ class UsageTest {
     }
     // end
 
-    // snippet: double-submit
     boolean submit(String user, Runnable order) throws InterruptedException {
         Optional<Lease> first = locks.lock("submits/" + user)
                 .withMinHold(Duration.ofSeconds(10))
@@ -81,12 +75,13 @@ class UsageTest {
             first.ifPresent(Lease::close);
         }
     }
-    // end
 
     @Test
-    void aSingleAttemptHasTwoResults() throws InterruptedException {
-        assertThat(cleanUp()).isEqualTo("cleaned up under cleanup");
-        locks.lock("cleanup").run(Duration.ZERO, lease -> assertThat(cleanUp()).startsWith("another"));
+    void workIsSkippedWhileItsLockIsTaken() {
+        Runnable secondAttempt =
+                () -> assertThat(cleanUp(() -> fail("has run twice"))).isFalse();
+
+        assertThat(cleanUp(secondAttempt)).isTrue();
     }
 
     @Test
@@ -138,19 +133,16 @@ class UsageTest {
     }
 
     private static void withLeaseTime(LockManager locks, Runnable work) throws InterruptedException {
-        // snippet: fixed
         locks.lock("orders/42")
                 .withTtl(Duration.ofSeconds(10)) // the lease time
                 .withoutRenewal()
                 .run(Duration.ofSeconds(3), lease -> work.run()); // the wait
-        // end
     }
 
     @Test
     void aTransferHoldsBothAccountsForAFixedTime() throws InterruptedException {
         Runnable transfer = () -> assertThat(List.of("accounts/3", "accounts/7"))
                 .allSatisfy(name -> assertThat(locks.holder(name)).isPresent());
-        // snippet: fixed-several
         List<String> accounts = List.of("accounts/7", "accounts/3");
         UnaryOperator<DistributedLock> leaseTime =
                 lock -> lock.withTtl(Duration.ofSeconds(10)).withoutRenewal();
@@ -158,7 +150,6 @@ class UsageTest {
         try (leases) {
             transfer.run();
         }
-        // end
 
         assertThat(locks.holder("accounts/7")).isEmpty();
     }
@@ -205,13 +196,11 @@ class UsageTest {
     @Test
     void aWorkerLeadsUntilItIsClosed() throws InterruptedException {
         SynchronousQueue<Runnable> jobs = new SynchronousQueue<>();
-        // snippet: single-worker
         Leadership worker = locks.lock("outbox").lead(lease -> {
             while (lease.isHeld()) {
                 jobs.take().run();
             }
         });
-        // end
 
         try (worker) {
             assertThat(jobs.offer(() -> {}, 30, TimeUnit.SECONDS)).isTrue();

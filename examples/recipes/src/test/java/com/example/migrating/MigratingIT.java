@@ -172,14 +172,12 @@ class MigratingIT {
         lock4j.afterPropertiesSet();
 
         besideTheStarter("lock4j", server.url() + "?prefix=lock4j:", (id, work) -> {
-            // snippet: from-lock4j-before
             LockInfo lock = Objects.requireNonNull(lock4j.lock("lock4j:stock:" + id, 30_000, 30_000), "busy");
             try {
                 work.run();
             } finally {
                 lock4j.releaseLock(lock);
             }
-            // end
         });
     }
 
@@ -187,7 +185,6 @@ class MigratingIT {
     void fromSetNx() throws Exception {
         StringRedisTemplate redis = new StringRedisTemplate(connections);
         Deployment.Instance old = (id, work) -> {
-            // snippet: from-set-nx-before
             while (!Objects.equals(redis.opsForValue().setIfAbsent("shop:stock:" + id, "locked", WAIT), true)) {
                 LockSupport.parkNanos(50_000_000);
             }
@@ -196,13 +193,10 @@ class MigratingIT {
             } finally {
                 redis.delete("shop:stock:" + id);
             }
-            // end
         };
         try (LockManager locks = TestManagers.open(server.url() + "?prefix=shop:")) {
             Deployment.assertSharesTheLock("SET NX", old, (id, work) -> {
-                // snippet: from-set-nx-after
                 locks.lock("stock:" + id).run(WAIT, lease -> work.run()); // on redis://host:6379?prefix=shop:
-                // end
             });
         }
     }

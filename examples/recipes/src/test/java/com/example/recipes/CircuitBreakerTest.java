@@ -28,12 +28,10 @@ class CircuitBreakerTest {
                     .minimumNumberOfCalls(2)
                     .build());
 
-    // snippet: breaker
     String charge(long order) throws InterruptedException {
         return locks.lock("orders/" + order)
                 .call(Duration.ofSeconds(5), lease -> breaker.executeSupplier(() -> callBank(order)));
     }
-    // end
 
     private String callBank(long order) {
         calls.incrementAndGet();

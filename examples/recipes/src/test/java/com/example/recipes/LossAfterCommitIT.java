@@ -38,7 +38,6 @@ class LossAfterCommitIT {
         accounts.close();
     }
 
-    // snippet: loss
     Receipt pay(long order, long cents) throws InterruptedException {
         try {
             return locks.lock("orders/" + order)
@@ -51,7 +50,6 @@ class LossAfterCommitIT {
     private Receipt payOnce(long order, long cents) {
         return findReceipt(order).orElseGet(() -> charge(order, cents));
     }
-    // end
 
     private Optional<Receipt> findReceipt(long order) {
         return database.sql("SELECT order_id, cents FROM receipt WHERE order_id = ?")

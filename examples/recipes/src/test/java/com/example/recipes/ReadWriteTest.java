@@ -58,7 +58,6 @@ class ReadWriteTest {
     }
 
     private String exportWithThreadLocks() {
-        // snippet: read-write-threads
         ReadWriteLock lock = ThreadLocks.of(locks).readWriteLock("catalog");
         lock.readLock().lock();
         try {
@@ -66,7 +65,6 @@ class ReadWriteTest {
         } finally {
             lock.readLock().unlock();
         }
-        // end
     }
 
     @ImportAutoConfiguration(PolylockAutoConfiguration.class)
@@ -77,7 +75,6 @@ class ReadWriteTest {
             this.catalog = new Catalog(locks);
         }
 
-        // snippet: read-write-spring
         @Locked(value = "catalog", mode = LockMode.READ)
         public String export() {
             return catalog.export();
@@ -87,7 +84,6 @@ class ReadWriteTest {
         public void rebuild() {
             catalog.rebuild();
         }
-        // end
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.recipes;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -15,17 +16,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that the code in the guides is the code that the tests of this module compile and run. */
 class RecipesPageTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
 
-    private static final Set<String> OF_OTHER_MODULES = Set.of("lost", "virtual", "spring", "spring-several");
+    private static final Set<String> OF_OTHER_MODULES = Set.of("lost", "virtual", "spring-job");
 
     /** These are shown with their imports. */
-    private static final Set<String> WHOLE_FILES = Set.of("ShopApplication.java", "Invoices.java", "Accounts.java");
+    private static final Set<String> WHOLE_FILES = Set.of("ShopApplication.java", "Invoices.java");
 
     private static final Pattern ON_THE_PAGE =
             Pattern.compile("<!-- snippet: (\\S+) -->\n```\\w+\n(.*?)\n```\n", Pattern.DOTALL);
@@ -35,8 +36,7 @@ class RecipesPageTest {
     @Test
     void theCodeOnThePageIsTheCodeOfTheTests() throws IOException {
         StringBuilder pages = new StringBuilder();
-        for (String page : List.of(
-                "recipes", "fence", "permits-and-leaders", "read-write-locks", "usage", "spring-boot", "migrating")) {
+        for (String page : List.of("usage", "scheduled-jobs", "spring-boot", "transactions", "testing", "migrating")) {
             pages.append(Files.readString(ROOT.resolve("docs/" + page + ".md")));
         }
 
@@ -50,18 +50,11 @@ class RecipesPageTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "backends/postgresql, polylock",
-        "backends/mysql, polylock-mysql",
-        "fence, polylock-fence",
-        "fence, polylock-fence-mysql"
-    })
-    void aPageShowsTheStatementThatCreatesItsTable(String page, String file) throws IOException {
-        String statement =
-                Files.readString(ROOT.resolve("lock-jdbc/src/main/resources/io/polylock/jdbc/" + file + ".sql"));
+    @ValueSource(strings = {"README.md", "README.ko.md"})
+    void theReadmeShowsTheTransferOfTheExample(String readme) throws IOException {
+        String withoutJavadoc = requireNonNull(tested().get("request-twice")).replaceFirst(".*\n", "");
 
-        assertThat(Files.readString(ROOT.resolve("docs/" + page + ".md")))
-                .contains(statement.replaceAll("(?m)^ *--.*\n", ""));
+        assertThat(Files.readString(ROOT.resolve(readme))).contains("```java\n" + withoutJavadoc + "\n```");
     }
 
     private static Map<String, String> tested() throws IOException {
@@ -77,10 +70,10 @@ class RecipesPageTest {
                 }
             }
         }
-        snippets.putAll(snippets(
-                IN_A_TEST,
-                Files.readString(ROOT.resolve(
-                        "examples/transfer-service/src/main/java/com/example/transfer/TransferService.java"))));
+        Path service = ROOT.resolve("examples/transfer-service/src/main/java/com/example/transfer");
+        for (String file : List.of("TransferService.java", "Bank.java")) {
+            snippets.putAll(snippets(IN_A_TEST, Files.readString(service.resolve(file))));
+        }
         return snippets;
     }
 

@@ -3,7 +3,6 @@ package com.example.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
 import io.polylock.memory.MemoryLockBackend;
@@ -11,7 +10,6 @@ import io.polylock.memory.MemoryStore;
 import io.polylock.memory.VirtualClock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -38,16 +36,8 @@ class ScheduledJobTest {
     }
 
     // snippet: schedule
-    void nightlyReport(LockManager locks) throws InterruptedException {
-        Optional<Lease> attempt =
-                locks.lock("nightly-report").withMinHold(Duration.ofMinutes(5)).tryAcquire();
-        if (attempt.isPresent()) { // otherwise another machine writes this report, or has written it
-            try {
-                writeReport();
-            } finally {
-                attempt.get().close();
-            }
-        }
+    void nightlyReport(LockManager locks) { // does nothing if another machine writes this report, or has written it
+        locks.lock("nightly-report").withMinHold(Duration.ofMinutes(5)).tryRun(lease -> writeReport());
     }
     // end
 
@@ -56,7 +46,7 @@ class ScheduledJobTest {
     }
 
     @Test
-    void theJobRunsOnceEachNight() throws Exception {
+    void theJobRunsOnceEachNight() {
         startOnAllMachines();
         assertThat(reports).hasValue(1);
 
@@ -75,7 +65,7 @@ class ScheduledJobTest {
         assertThat(reports).hasValue(3);
     }
 
-    private void startOnAllMachines() throws InterruptedException {
+    private void startOnAllMachines() {
         for (LockManager locks : machines) {
             nightlyReport(locks);
             clock.advance(CLOCK_DIFFERENCE);

@@ -24,12 +24,10 @@ class SpringLeaderTest {
     private final LockRegistryLeaderInitiator first = initiator(firstManager, "first");
     private final LockRegistryLeaderInitiator second = initiator(secondManager, "second");
 
-    // snippet: spring-leader
     static LockRegistryLeaderInitiator initiator(LockManager locks, String machine) {
         var registry = new PolylockLockRegistry(locks, lock -> lock.withTtl(Duration.ofSeconds(6)));
         return new LockRegistryLeaderInitiator(registry, new DefaultCandidate(machine, "leaders/reports"));
     }
-    // end
 
     @AfterEach
     void close() {

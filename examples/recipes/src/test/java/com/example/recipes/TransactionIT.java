@@ -41,7 +41,6 @@ class TransactionIT {
         accounts.close();
     }
 
-    // snippet: transaction
     void transfer(long customer, long from, long to, long cents) throws InterruptedException {
         locks.lock("customers/" + customer).run(Duration.ofSeconds(30), lease -> {
             transaction.executeWithoutResult(status -> {
@@ -50,7 +49,6 @@ class TransactionIT {
             }); // commits
         }); // releases the lock
     }
-    // end
 
     @Test
     void aLockAroundTheTransactionKeepsEveryUpdate() throws Exception {

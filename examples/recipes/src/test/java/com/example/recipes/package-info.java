@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The code of the page docs/recipes.md, with a test for each recipe. */
+/** Common uses of locks, with a test for each. The manual shows the marked snippets. */
 @NullMarked
 package com.example.recipes;
 

@@ -18,9 +18,7 @@ class Recipes : KotlinRecipes {
 
     override fun blockingCallsHoldTheLock(locks: LockManager): Boolean {
         val lock = locks.lock("orders/42")
-        // snippet: kotlin
         val receipt: String? = lock.call(Duration.ofSeconds(5)) { lease -> transfer(lease) }
-        // end
         return receipt == null && locks.holder("orders/42").isEmpty
     }
 

@@ -145,7 +145,7 @@ class RetryTableIT {
         String seen = shop.count() > before
                 ? "| yes | yes | **no** |"
                 : hasRun.get() ? "| yes | no | if its other effects may repeat |" : "| no | no | yes |";
-        assertThat(Files.readAllLines(Path.of(System.getProperty("polylock.root"), "docs/spring-boot.md")))
+        assertThat(Files.readAllLines(Path.of(System.getProperty("polylock.root"), "docs/transactions.md")))
                 .filteredOn(row -> row.startsWith("| " + kind + " |")
                         && (row.contains(type.getSimpleName()) || row.contains("all four")))
                 .singleElement()

@@ -25,7 +25,7 @@ class BackendGuideTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
     private static final Pattern CUT = Pattern.compile("<!-- from: (\\S+) -->\n```\\w*\n(.*?)\n```\n", Pattern.DOTALL);
-    private static final Pattern RULE = Pattern.compile("\\b(?!UTF)[A-Z]{3}-[0-9]+\\b");
+    private static final Pattern RULE = Pattern.compile("\\b(?!UTF|SHA)[A-Z]{3}-[0-9]+\\b");
 
     @Test
     void itsCodeIsCutFromTheExample() throws IOException {

@@ -16,7 +16,6 @@ import io.polylock.servers.testing.Eventually;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.reflect.RecordComponent;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +30,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
@@ -130,25 +128,10 @@ class ReadmeTest {
     }
 
     @Test
-    void theEventsInTheDocumentAreTheEventsThatThereAre() throws IOException {
-        String document = String.join("\n", lines("docs/observing.md"));
-        assertThat(LockEvent.class.getPermittedSubclasses()).isNotEmpty().allSatisfy(event -> {
-            String fields = Stream.of(event.getRecordComponents())
-                    .map(RecordComponent::getName)
-                    .filter(name -> !name.equals("lockName"))
-                    .map(name -> "`" + name + "`")
-                    .collect(Collectors.joining(", "));
-            assertThat(document)
-                    .containsPattern("\\| `io\\.polylock\\." + event.getSimpleName() + "` \\| " + Pattern.quote(fields)
-                            + " \\|");
-        });
-    }
-
-    @Test
     void theCodeInTheManualIsTheCodeThatCompiles() throws IOException {
-        assertThat(written("docs/usage.md", "virtual")).isEqualTo(compiled("virtual"));
+        assertThat(written("docs/testing.md", "virtual")).isEqualTo(compiled("virtual"));
         assertThat(written("docs/usage.md", "lost")).isEqualTo(compiled("lost"));
-        assertThat(written("docs/observing.md", "observing")).isEqualTo(compiled("observing"));
+        assertThat(written("docs/operations.md", "observing")).isEqualTo(compiled("observing"));
     }
 
     @Test

@@ -3,7 +3,7 @@ package io.polylock.engine.internal.common;
 
 import java.time.Duration;
 
-/** The times, limits and numbers of threads of the engine. {@code docs/development/internals.md} has the same values. */
+/** The times, limits and numbers of threads of the engine. */
 public record EngineSettings(
         Drift drift, Renewal renewal, Polling polling, Handovers handovers, Undo undo, Threads threads) {
 
