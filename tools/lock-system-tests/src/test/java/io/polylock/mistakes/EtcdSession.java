@@ -50,7 +50,7 @@ record EtcdSession(Design design, TextConnection connection) implements Session 
                 return ownership(found, lock);
             }
             if (design == Design.ETCD_RENEWAL_BY_KEEP_ALIVE) {
-                write("lease/keepalive", "{'ID': %d}".formatted(found.lease()));
+                write("lease/keepalive", "{'ID': %s}".formatted(found.lease()));
                 return Ownership.HELD;
             }
             if (extend(lock, found).isPresent()) {
@@ -93,10 +93,10 @@ record EtcdSession(Design design, TextConnection connection) implements Session 
     private Optional<Entry> put(Lock lock, Entry found) throws IOException {
         long lease = design == Design.ETCD_KEY_WITHOUT_LEASE
                 ? 0
-                : number(ask("lease/grant", "{'TTL': %d}".formatted(seconds(lock))), "ID");
+                : number(ask("lease/grant", "{'TTL': %s}".formatted(seconds(lock))), "ID");
         String value = lock.owner() + " "
                 + (design == Design.ETCD_CLOCK_OF_THE_CLIENT ? System.currentTimeMillis() + 1_000 * seconds(lock) : 0);
-        String put = "{'request_put': {'key': '%s', 'value': '%s', 'lease': %d}}, {'request_range': {'key': '%1$s'}}"
+        String put = "{'request_put': {'key': '%s', 'value': '%s', 'lease': %s}}, {'request_range': {'key': '%1$s'}}"
                 .formatted(key(lock), encoded(value), lease);
         if (!found.equals(Entry.NONE) && ownership(found, lock) == Ownership.ABSENT) {
             // A key that has ended only by the clock of this client is deleted first, so that it gets a new token.
@@ -115,14 +115,14 @@ record EtcdSession(Design design, TextConnection connection) implements Session 
     }
 
     private long secondsLeft(Entry found) throws IOException {
-        return number(ask("lease/timetolive", "{'ID': %d}".formatted(found.lease())), "TTL");
+        return number(ask("lease/timetolive", "{'ID': %s}".formatted(found.lease())), "TTL");
     }
 
     /** Returns the answer; empty if another request has changed the key since it was read. */
     private Optional<String> ifUnchanged(Lock lock, Entry found, String operations) throws IOException {
         String answer = write(
                 "kv/txn",
-                "{'compare': [{'key': '%s', 'target': 'MOD', 'mod_revision': %d}], 'success': [%s]}"
+                "{'compare': [{'key': '%s', 'target': 'MOD', 'mod_revision': %s}], 'success': [%s]}"
                         .formatted(key(lock), found.revision(), operations));
         return Optional.of(answer).filter(text -> text.contains("\"succeeded\":true"));
     }
@@ -175,7 +175,7 @@ record EtcdSession(Design design, TextConnection connection) implements Session 
     }
 
     private static String request(String path, String json) {
-        return "POST /v3/%s HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s"
+        return "POST /v3/%s HTTP/1.1\r\nHost: localhost\r\nContent-Length: %s\r\n\r\n%s"
                 .formatted(path, json.length(), json.replace('\'', '"'));
     }
 

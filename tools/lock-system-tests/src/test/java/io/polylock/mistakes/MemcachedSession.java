@@ -44,7 +44,7 @@ record MemcachedSession(Design design, TextConnection connection) implements Ses
                 lock,
                 item -> item.secondsLeft() >= seconds(lock)
                         || (design == Design.MEMCACHED_GET_THEN_TOUCH
-                                ? write("mg %s T%d".formatted(key(lock), expiry(lock)))
+                                ? write("mg %s T%s".formatted(key(lock), expiry(lock)))
                                 : store(lock, "C" + item.version())));
     }
 
@@ -120,7 +120,7 @@ record MemcachedSession(Design design, TextConnection connection) implements Ses
     }
 
     private boolean store(Lock lock, String condition) throws IOException {
-        return write("ms %s %d T%d %s\r\n%s"
+        return write("ms %s %s T%s %s\r\n%s"
                 .formatted(key(lock), lock.owner().length(), expiry(lock), condition, lock.owner()));
     }
 

@@ -15,8 +15,10 @@ import java.util.OptionalLong;
  */
 final class PollInterval {
 
-    /** Stores round a remaining TTL to milliseconds. */
+    /** Most stores round a remaining TTL to milliseconds. */
     private static final long ROUNDING_NANOS = Duration.ofMillis(2).toNanos();
+
+    private static final long SECOND_NANOS = Duration.ofSeconds(1).toNanos();
 
     /**
      * Divides the interval when the holder's expiry has moved. The interval doubles after each request, so about four requests fall
@@ -28,6 +30,9 @@ final class PollInterval {
     private Duration interval;
     private OptionalLong latestExpiry = OptionalLong.empty();
     private long nanosForZero;
+
+    /** True while the store has reported only whole seconds. */
+    private boolean countsSeconds = true;
 
     PollInterval(EngineSettings.Polling polling) {
         this.polling = polling;
@@ -47,7 +52,9 @@ final class PollInterval {
             // These values do not count down, so they cannot show whether the expiry has moved.
             return;
         }
-        if (latestExpiry.isPresent() && sentNanos + ttlNanos - latestExpiry.getAsLong() > ROUNDING_NANOS) {
+        countsSeconds &= ttl.getNano() == 0;
+        long rounding = countsSeconds ? SECOND_NANOS + ROUNDING_NANOS : ROUNDING_NANOS;
+        if (latestExpiry.isPresent() && sentNanos + ttlNanos - latestExpiry.getAsLong() > rounding) {
             interval = Durations.max(interval.dividedBy(DIVISOR), polling.first());
         }
         latestExpiry = OptionalLong.of(answeredNanos + ttlNanos);
