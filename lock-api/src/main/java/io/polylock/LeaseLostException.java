@@ -20,7 +20,7 @@ public final class LeaseLostException extends LockException {
      */
     public LeaseLostException(String lockName, LossCause lossCause) {
         super("the lease on lock '" + lockName + "' was lost before it was released (" + lossCause
-                + "); work after that was not protected");
+                + "), so another holder may have had it since");
         this.lockName = lockName;
         this.lossCause = lossCause;
     }

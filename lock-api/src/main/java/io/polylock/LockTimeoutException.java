@@ -138,7 +138,7 @@ public final class LockTimeoutException extends LockException {
         return Optional.ofNullable(holderLabel);
     }
 
-    /** Returns for how long the holder has had the lock. Empty if the store did not report it, and for several permits. */
+    /** Returns for how long the holder has had the lock. Of several permits, it is the oldest whose age is known. Empty if none is. */
     public Optional<Duration> heldFor() {
         return Optional.ofNullable(heldFor);
     }

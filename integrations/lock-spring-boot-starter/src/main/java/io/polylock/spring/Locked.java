@@ -81,7 +81,7 @@ public @interface Locked {
 
     /**
      * Returns the time after which the lease is lost and no longer renewed, so that work that hangs does not keep its lock
-     * forever. The default is the property {@code polylock.max-hold}, and without it there is no limit.
+     * forever. The default is the property {@code polylock.max-hold}. Without that, and with {@code "0"}, there is no limit.
      */
     String maxHold() default "";
 

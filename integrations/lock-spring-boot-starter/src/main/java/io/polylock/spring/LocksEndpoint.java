@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.commons.logging.LogFactory;
@@ -55,7 +56,7 @@ public final class LocksEndpoint {
         ManagerState state = manager.describe();
         Map<String, Object> answer = new LinkedHashMap<>();
         List<ManagerState.Held> leases = state.leases().stream()
-                .filter(each -> isShown.test(each.lockName()))
+                .filter(each -> isShown.test(each.lockName()) || isShown.test(StoredLocks.nameOf(each)))
                 .toList();
         List<ManagerState.Waiting> waits = state.waits().stream()
                 .filter(each -> isShown.test(each.lockName()))
@@ -89,11 +90,14 @@ public final class LocksEndpoint {
      * @param token releases only the holder with this fencing token, so that a later one keeps the lock
      */
     @DeleteOperation
-    public Map<String, Object> release(Object name, @Nullable Long token) {
+    public Map<String, Object> release(Object name, @Nullable String token) {
+        if (token != null && !token.matches("[0-9]{1,18}")) {
+            String problem = "the token must be a number, or be left out";
+            throw new InvalidEndpointRequestException(problem, problem);
+        }
         StoredLocks stored = StoredLocks.of(manager, answerWithin);
         List<Map<String, Object>> released = holdersOf(stored, namesIn(name)).stream()
-                .filter(holder ->
-                        token == null || holder.fencingToken().stream().anyMatch(token::equals))
+                .filter(holder -> token == null || holder.fencingToken().equals(OptionalLong.of(Long.parseLong(token))))
                 .flatMap(holder -> stored.revoke(holder).stream())
                 .map(LocksEndpoint::logged)
                 .toList();

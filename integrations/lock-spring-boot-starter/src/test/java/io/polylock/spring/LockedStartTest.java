@@ -158,8 +158,8 @@ public class LockedStartTest {
         public void refused() {}
     }
 
-    static class ZeroMaxHold {
-        @Locked(value = "a", maxHold = "0s")
+    static class NegativeMaxHold {
+        @Locked(value = "a", maxHold = "-1s")
         public void refused() {}
     }
 
@@ -273,7 +273,7 @@ public class LockedStartTest {
                 Arguments.of(ExpressionAsName.class, "move the expression to the attribute key"),
                 Arguments.of(UnknownVariable.class, "#id in the key is no parameter"),
                 Arguments.of(TooManyPermits.class, "permits must be a number from 1 to 100 but is 101"),
-                Arguments.of(ZeroMaxHold.class, "maxHold must be positive"),
+                Arguments.of(NegativeMaxHold.class, "maxHold must be 0 for no limit"),
                 Arguments.of(ShortMaxHold.class, "at least minHold"),
                 Arguments.of(NegativeMinHold.class, "minHold must not be negative"),
                 Arguments.of(JoinedTransaction.class, "REQUIRES_NEW"),

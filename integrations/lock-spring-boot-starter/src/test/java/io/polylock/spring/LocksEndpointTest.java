@@ -70,7 +70,13 @@ class LocksEndpointTest {
         Lease hung = manager.lock("a,b").withPermits(3).acquire(WAIT);
         Lease healthy = manager.lock("a,b").withPermits(3).acquire(WAIT);
 
-        assertThat(endpoint.release("a,b", hung.fencingToken().orElseThrow()))
+        int permit = Math.max(hung.permit(), healthy.permit());
+        assertThat(endpoint.locks("a,b#permit-" + permit))
+                .extractingByKey("leases")
+                .extracting("count")
+                .isEqualTo(1);
+        assertThatThrownBy(() -> endpoint.release("a,b", "")).isInstanceOf(InvalidEndpointRequestException.class);
+        assertThat(endpoint.release("a,b", Long.toString(hung.fencingToken().orElseThrow())))
                 .extractingByKey("released", LIST)
                 .hasSize(1);
         assertThat(endpoint.release(List.of("free", "a,b"), null))

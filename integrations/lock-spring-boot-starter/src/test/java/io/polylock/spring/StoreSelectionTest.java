@@ -86,7 +86,11 @@ class StoreSelectionTest {
                 .run(context -> assertThat(context.getStartupFailure())
                         .rootCause()
                         .hasMessageContaining("no store for its locks that fits polylock.store=mongodb"));
-        both.withPropertyValues("polylock.url=memory:StoreSelectionTest")
+        both.withPropertyValues("polylock.store=jdbc", "polylock.url=redis://127.0.0.1:1")
+                .run(context -> assertThat(context.getStartupFailure())
+                        .rootCause()
+                        .hasMessageContainingAll("polylock.store=jdbc", "POLYLOCK_URL"));
+        both.withPropertyValues("polylock.store=jdbc", "polylock.url=memory:StoreSelectionTest")
                 .run(context -> assertThat(context).hasNotFailed());
     }
 
@@ -228,6 +232,11 @@ class StoreSelectionTest {
             return CurrentLease.get().remaining();
         }
 
+        @Locked(value = "long", maxHold = "0")
+        public Duration withoutLimit() {
+            return CurrentLease.get().remaining();
+        }
+
         @Locked(value = "job", minHold = "10s")
         public Duration withMinHold() {
             return CurrentLease.get().remaining();
@@ -243,6 +252,7 @@ class StoreSelectionTest {
                     Duration five = Duration.ofSeconds(5);
                     assertThat(methods.withDefault()).isLessThanOrEqualTo(five);
                     assertThat(methods.withOwn()).isBetween(five.multipliedBy(2), five.multipliedBy(4));
+                    assertThat(methods.withoutLimit()).isGreaterThan(five.multipliedBy(4));
                     assertThat(methods.withMinHold()).isBetween(five, five.multipliedBy(2));
                     assertThat(context.getBean(LockedCalls.class)
                                     .call(

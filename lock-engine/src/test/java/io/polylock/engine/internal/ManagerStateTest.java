@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockManager;
+import io.polylock.LockTimeoutException;
 import io.polylock.ManagerState;
 import io.polylock.ManagerState.Held;
 import io.polylock.ManagerState.Waiting;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
@@ -55,6 +57,22 @@ class ManagerStateTest {
                 .containsExactly(
                         new Waiting("z", 2, Duration.ofSeconds(5)), new Waiting("bank", 1, Duration.ofSeconds(4)));
         assertThat(permits).allMatch(Lease::isHeld);
+    }
+
+    @Test
+    void aTimeoutOfPermitsHasTheAgeOfTheOldestOwnHolder() {
+        DistributedLock bank = manager.lock("bank").withPermits(2);
+        Lease oldest = fixture.acquire(bank);
+        fixture.clock.advance(Duration.ofSeconds(2));
+        Lease newest = fixture.acquire(bank);
+        CompletableFuture<Lease> call = bank.acquireAsync(Duration.ofSeconds(1));
+        fixture.clock.advance(Duration.ofSeconds(2));
+
+        assertThat(call.exceptionNow()).isInstanceOfSatisfying(LockTimeoutException.class, timeout -> {
+            assertThat(timeout.heldFor().orElseThrow().toSeconds()).isEqualTo(3);
+            assertThat(timeout.holderLabel()).isPresent();
+        });
+        assertThat(List.of(oldest, newest)).allMatch(Lease::isHeld);
     }
 
     @ParameterizedTest

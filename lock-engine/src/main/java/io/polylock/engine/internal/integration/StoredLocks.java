@@ -2,6 +2,7 @@
 package io.polylock.engine.internal.integration;
 
 import io.polylock.LockManager;
+import io.polylock.ManagerState;
 import io.polylock.engine.internal.common.Slot;
 import io.polylock.internal.Checks;
 import io.polylock.spi.Holder;
@@ -43,6 +44,13 @@ public record StoredLocks(Inspection inspection, Duration answerWithin) {
                 manager.feature(Inspection.class)
                         .orElseThrow(() -> new IllegalArgumentException("this store cannot show its locks")),
                 answerWithin);
+    }
+
+    /** Returns the name under which the store lists a lease, which includes its permit. */
+    public static String nameOf(ManagerState.Held lease) {
+        return Slot.of(new LockName(lease.lockName()), lease.permit())
+                .storedName()
+                .value();
     }
 
     /** Reads the pages of the store, which may contain a lock twice. */

@@ -350,7 +350,11 @@ public final class ActiveLease {
     }
 
     private void warnOfLoss(LossCause cause) {
-        String detail = cause == LossCause.CLOSED ? " (its manager or leadership was closed before its release)" : "";
+        String detail = switch (cause) {
+            case CLOSED -> " (its manager or leadership was closed before its release)";
+            case MAX_HOLD -> " (it was acquired by the thread " + Checks.printable(acquirer.toString()) + ")";
+            default -> "";
+        };
         context.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause + detail);
     }
 

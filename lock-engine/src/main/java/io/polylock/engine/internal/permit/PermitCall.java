@@ -166,17 +166,24 @@ final class PermitCall implements AcquireSteps {
         if (!queued) {
             return search.timeoutException(waiter, waited);
         }
-        List<Duration> holderTtls = new ArrayList<>();
+        List<LockTimeoutException> slots = new ArrayList<>();
         for (Waiter slotWaiter : queues.slotWaiters(this)) {
             RuntimeException reason = calls.waitQueues(slotWaiter.name()).timeoutException(slotWaiter, waited);
             if (!(reason instanceof LockTimeoutException taken)) {
                 return reason;
             }
-            taken.freeIn().ifPresent(holderTtls::add);
+            slots.add(taken);
         }
-        Optional<Duration> freeIn = holderTtls.stream().min(Comparator.naturalOrder());
-        LockTimeoutException timeout =
-                new LockTimeoutException(waiter.name().value(), waited, freeIn, Optional.empty());
+        Optional<Duration> freeIn =
+                slots.stream().flatMap(slot -> slot.freeIn().stream()).min(Comparator.naturalOrder());
+        Optional<LockTimeoutException> oldest = slots.stream()
+                .filter(slot -> slot.heldFor().isPresent())
+                .max(Comparator.comparing(slot -> slot.heldFor().orElseThrow()));
+        LockTimeoutException ofHolder = new LockTimeoutException(
+                waiter.name().value(), waited, freeIn, oldest.flatMap(LockTimeoutException::holderLabel));
+        LockTimeoutException timeout = oldest.flatMap(LockTimeoutException::heldFor)
+                .map(ofHolder::withHeldFor)
+                .orElse(ofHolder);
         return TimeoutReason.afterOwnCalls(
                 timeout.withReason(SlotSearch.allTaken(waiter.options())), queues.grantsAhead(this));
     }

@@ -169,8 +169,9 @@ public final class LockedMethodReader {
                     "ttl must be at least " + DurationText.exact(SMALLEST_TTL) + " but is " + DurationText.exact(ttl));
         }
         Duration minHold = duration(annotation.minHold()).orElse(Duration.ZERO);
-        Optional<Duration> maxHold =
-                duration(annotation.maxHold()).or(() -> properties.getObject().maxHoldAbove(minHold));
+        Optional<Duration> maxHold = duration(annotation.maxHold())
+                .or(() -> properties.getObject().maxHoldAbove(minHold))
+                .filter(limit -> !limit.isZero());
         checkHolds(minHold, maxHold);
         int permits =
                 resolve(annotation.permits()).map(LockedMethodReader::permits).orElse(1);
@@ -232,9 +233,9 @@ public final class LockedMethodReader {
         if (minHold.isNegative()) {
             throw new IllegalArgumentException("minHold must not be negative but is " + DurationText.exact(minHold));
         }
-        if (maxHold.isPresent() && (maxHold.get().isZero() || maxHold.get().compareTo(minHold) < 0)) {
+        if (maxHold.isPresent() && maxHold.get().compareTo(minHold) < 0) {
             throw new IllegalArgumentException(
-                    "maxHold must be positive and at least minHold but is " + DurationText.exact(maxHold.get()));
+                    "maxHold must be 0 for no limit, or at least minHold, but is " + DurationText.exact(maxHold.get()));
         }
     }
 

@@ -40,6 +40,7 @@ public final class LockManagerOpener {
         try {
             ManagerOptions options = properties.managerOptions(listeners);
             String url = new UrlLogin(properties.username(), properties.password()).addTo(properties.url());
+            requireOneStore(properties);
             RetentionProperty retention = RetentionProperty.in(beans.getBean("environment", Environment.class));
             ReopeningBackend backend = beans.getBean(StoreLifecycle.class)
                     .open(
@@ -73,6 +74,16 @@ public final class LockManagerOpener {
             throw e;
         } finally {
             IN_PREPARATION.remove();
+        }
+    }
+
+    /** The variable POLYLOCK_URL, which operators set for the command, would otherwise move the locks of one instance. */
+    private static void requireOneStore(PolylockProperties properties) {
+        String url = properties.url();
+        if (properties.store() != Store.AUTO && !url.isEmpty() && !url.startsWith("memory:")) {
+            throw new InvalidSetupException(
+                    "Both " + valueOf(properties.store()) + " and polylock.url name the store of the locks",
+                    "remove one of them; the environment variable POLYLOCK_URL also sets polylock.url");
         }
     }
 
