@@ -34,7 +34,12 @@ final class CoarseStores {
     static LocalServer memcached() {
         return LocalServer.start(
                 (port, _) -> List.of(
-                        "memcached", "--user=nobody", "--listen=127.0.0.1", "--port=" + port, "--conn-limit=4000"),
+                        "memcached",
+                        "--user=nobody",
+                        "--listen=127.0.0.1",
+                        "--port=" + port,
+                        "--conn-limit=4000",
+                        "-M"),
                 port -> grants(Design.MEMCACHED_CAS, port));
     }
 

@@ -115,6 +115,8 @@ enum Design {
     MEMCACHED_GET_THEN_TOUCH(Store.MEMCACHED, "WAY-15", "the write itself must"),
     MEMCACHED_TIMEOUT_IS_NOT_LOCKED(Store.MEMCACHED, "WAY-1", "throw"),
     MEMCACHED_REUSE_AFTER_TIMEOUT(Store.MEMCACHED, "WAY-18", "gets the answer to the one before"),
+    MEMCACHED_REUSE_AFTER_DRAINING(Store.MEMCACHED, "WAY-18", "gets the answer to the one before"),
+    MEMCACHED_RENEWAL_IGNORES_ITS_WRITE(Store.MEMCACHED, "WAY-15", "must follow the result of the write"),
     MEMCACHED_RELEASE_WITH_NOREPLY(Store.MEMCACHED, "WAY-17", "does not wait for its answer"),
     MEMCACHED_RELEASE_LEAVES_ITS_ANSWER(Store.MEMCACHED, "ACQ-1", "does not wait for its answer"),
     MEMCACHED_BLANKS_BECOME_UNDERSCORES(Store.MEMCACHED, "INP-2", "replaces or drops characters"),

@@ -45,7 +45,8 @@ record MemcachedSession(Design design, TextConnection connection) implements Ses
                 item -> item.secondsLeft() >= seconds(lock)
                         || (design == Design.MEMCACHED_GET_THEN_TOUCH
                                 ? write("mg %s T%s".formatted(key(lock), expiry(lock)))
-                                : store(lock, "C" + item.version())));
+                                : store(lock, "C" + item.version()))
+                        || design == Design.MEMCACHED_RENEWAL_IGNORES_ITS_WRITE);
     }
 
     @Override
@@ -139,8 +140,11 @@ record MemcachedSession(Design design, TextConnection connection) implements Ses
     }
 
     @Override
-    public void begin(int timeoutMillis) {
+    public void begin(int timeoutMillis) throws IOException {
         connection.begin(timeoutMillis);
+        if (design == Design.MEMCACHED_REUSE_AFTER_DRAINING) {
+            connection.drain();
+        }
     }
 
     @Override

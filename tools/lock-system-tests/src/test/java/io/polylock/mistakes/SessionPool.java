@@ -66,7 +66,8 @@ final class SessionPool {
             idle.push(new Idle(session, Deadline.in(CHECK_AFTER)));
             return answer;
         } catch (Exception failure) {
-            if (design == Design.MEMCACHED_REUSE_AFTER_TIMEOUT && failure instanceof SocketTimeoutException) {
+            if ((design == Design.MEMCACHED_REUSE_AFTER_TIMEOUT || design == Design.MEMCACHED_REUSE_AFTER_DRAINING)
+                    && failure instanceof SocketTimeoutException) {
                 idle.push(new Idle(session, Deadline.in(Duration.ofHours(1))));
             } else {
                 session.close();

@@ -45,6 +45,11 @@ final class TextConnection implements AutoCloseable {
         sendRead(message);
     }
 
+    /** Discards what has arrived so far. */
+    void drain() throws IOException {
+        in.skipNBytes(in.available());
+    }
+
     Outcome outcome() {
         return ifItFails;
     }

@@ -59,7 +59,7 @@ public abstract class MessageRules extends RuleGroup {
     @UsesFaults
     @OnEveryFreeLock
     @DisplayName(
-            "WAY-15 MUST NOT free, take, shorten or extend the lock of a successor, or give fencing tokens out of order, whichever message of a request was delayed on its way to the store")
+            "WAY-15 MUST NOT free, take, shorten or extend the lock of a successor, report an expired lock as renewed, or give fencing tokens out of order, whichever message of a request was delayed on its way to the store")
     void way15_aLateMessageChangesNoLockOfASuccessor() {
         Way connection = environment().faultyConnection();
         LockBackend other = environment().backend();
@@ -192,6 +192,12 @@ public abstract class MessageRules extends RuleGroup {
         delayed.deliver();
 
         successor.ifPresent(holder -> assertHoldsAlone(holder, other));
+        boolean extendsExpiredLock = environment().variant().freeLock() == FreeLock.EXPIRED
+                && late.ttl().equals(TestTime.LONGER_TTL);
+        assertFalse(
+                successor.isPresent() && extendsExpiredLock && delayed.result() == Ownership.HELD,
+                delayed + " arrived after the expiry, and the answer was HELD although a successor holds the lock"
+                        + NOT_ATOMIC + ", and the answer must follow the result of the write");
         return successor;
     }
 

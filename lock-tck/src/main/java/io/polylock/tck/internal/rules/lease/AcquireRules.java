@@ -97,7 +97,8 @@ public abstract class AcquireRules extends RuleGroup {
             case EXPIRED ->
                 "a lock of " + time().scaled(BRIEF_TTL) + " is still taken " + AFTER_EXPIRY.plus(time().lag())
                         + " after its end:"
-                        + " its expiry is missing, is rounded to seconds, has another unit, or is compared with an old time";
+                        + " its expiry is missing, has another unit, or is compared with an old time; or it is rounded to seconds,"
+                        + " which needs a larger lag in expiryLag() or --expiry-lag";
         };
     }
 
@@ -234,7 +235,12 @@ public abstract class AcquireRules extends RuleGroup {
         long start = time().nanos();
         List<LockRequest> held = SimilarNames.acquireAll(this, backend, names);
 
-        held.forEach(request -> assertHeldWithin(start, TestTime.LONG_TTL, () -> backend.release(request)));
+        for (LockRequest request : held) {
+            assertEquals(
+                    Ownership.HELD,
+                    time().observe(start, TestTime.LONG_TTL, () -> backend.release(request)),
+                    "a release must free only the lock with exactly its name, and none whose name begins with it");
+        }
     }
 
     @Test

@@ -128,7 +128,10 @@ public abstract class FencingRules extends RuleGroup {
             assertHeld(backend.renew(holder));
         }
 
-        assertEquals(token, grant(backend, holder), "the token of a repeated request");
+        assertEquals(
+                token,
+                grant(backend, holder),
+                "the token of a repeated request must be that of the grant, also after a renewal");
     }
 
     @Test

@@ -97,6 +97,8 @@ public abstract class InputRules extends RuleGroup {
                 ":",
                 "a:token",
                 "a/b",
+                "b/c", // before its parent
+                "b",
                 "../a",
                 "\u200b",
                 "\ufeff"));

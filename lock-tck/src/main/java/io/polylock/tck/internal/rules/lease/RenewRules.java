@@ -87,7 +87,7 @@ public abstract class RenewRules extends RuleGroup {
                 "a renewal by a late holder");
 
         time().untilExpiry(
-                        "the successor's TTL ends",
+                        "the successor's TTL ends, which the renewal of a stranger must not restart",
                         TestTime.TIMEOUT,
                         () -> environment().isFree(backend, name));
 
