@@ -52,7 +52,7 @@ final class PollInterval {
             // These values do not count down, so they cannot show whether the expiry has moved.
             return;
         }
-        countsSeconds &= ttl.getNano() == 0;
+        countsSeconds &= ttlNanos % SECOND_NANOS == 0;
         long rounding = countsSeconds ? SECOND_NANOS + ROUNDING_NANOS : ROUNDING_NANOS;
         if (latestExpiry.isPresent() && sentNanos + ttlNanos - latestExpiry.getAsLong() > rounding) {
             interval = Durations.max(interval.dividedBy(DIVISOR), polling.first());
