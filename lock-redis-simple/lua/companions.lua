@@ -19,5 +19,5 @@ local companions = {}
 for i, key in ipairs(companion_keys) do
   companions[i] = read(key)
 end
-companions[#companion_keys + 1] = redis.call('time')
+companions[#companion_keys + 1] = {unpack(redis.pcall('time'))}
 return companions

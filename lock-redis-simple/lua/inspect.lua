@@ -21,6 +21,6 @@ if kind == 'none' then
   return false
 end
 local held = kind == 'string' and redis.call('get', lock_key)
-local found = {kind, held, redis.call('pttl', lock_key), read(companion_key), redis.call('time')}
+local found = {kind, held, redis.call('pttl', lock_key), read(companion_key), {unpack(redis.pcall('time'))}}
 
 return found

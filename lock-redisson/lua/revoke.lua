@@ -30,7 +30,7 @@ if kind == 'none' then
   return false
 end
 local holder = kind == 'hash' and redis.call('hlen', lock_key) == 1 and redis.call('hkeys', lock_key)[1] or ''
-local found = {kind, holder, redis.call('pttl', lock_key), companion() or '', '', redis.call('time')}
+local found = {kind, holder, redis.call('pttl', lock_key), companion() or '', '', {unpack(redis.pcall('time'))}}
 if string.sub(holder, 9) == GROUP_SUFFIX then
   local entries = redis.pcall('hget', lock_key, holder)
   found[5] = type(entries) == 'string' and entries or ''

@@ -25,6 +25,7 @@
     <installation>${project.build.directory}/polylock</installation>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
+      {"group": "io.polylock", "module": "lock-engine", "version": {"requires": "${project.version}"}},
       {"group": "io.polylock", "module": "lock-redis-simple", "version": {"requires": "${project.version}"}},
       {"group": "io.polylock", "module": "lock-redisson", "version": {"requires": "${project.version}"}},
       {"group": "io.polylock", "module": "lock-redlock", "version": {"requires": "${project.version}"}},

@@ -90,12 +90,11 @@ public final class LockReplies {
         return new Holder(name, owner, label, remaining(millis), OptionalLong.empty());
     }
 
-    /** Translates the reply to TIME into microseconds since 1970. */
-    public static long micros(@Nullable Object time, String serverName) {
-        if (!(time instanceof List<?> parts && parts.size() == 2)) {
-            throw RequestFailures.answeredWith(serverName, "a time that is not two numbers");
-        }
-        return number(parts.get(0), serverName) * 1_000_000 + number(parts.get(1), serverName);
+    /** Adds the age at the time of a reply to TIME. The reply is empty if the user may not send that command. */
+    public static Holder withAge(Holder holder, @Nullable Object time, String serverName) {
+        return time instanceof List<?> parts && parts.size() == 2
+                ? holder.withAgeAt(number(parts.get(0), serverName) * 1_000_000 + number(parts.get(1), serverName))
+                : holder;
     }
 
     public static long token(@Nullable Object reply, String serverName) {

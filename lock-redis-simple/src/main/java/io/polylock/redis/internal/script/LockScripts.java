@@ -209,7 +209,7 @@ public final class LockScripts {
               return false
             end
             local held = kind == 'string' and redis.call('get', lock_key)
-            local found = {kind, held, redis.call('pttl', lock_key), read(companion_key), redis.call('time')}
+            local found = {kind, held, redis.call('pttl', lock_key), read(companion_key), {unpack(redis.pcall('time'))}}
             """;
 
     public static final Script INSPECT = Script.of("""
@@ -255,7 +255,7 @@ public final class LockScripts {
             for i, key in ipairs(companion_keys) do
               companions[i] = read(key)
             end
-            companions[#companion_keys + 1] = redis.call('time')
+            companions[#companion_keys + 1] = {unpack(redis.pcall('time'))}
             return companions
             """);
 
