@@ -207,7 +207,10 @@ public final class RedisServer implements LockServer {
         BooleanSupplier acknowledged = () -> {
             ask("PUBLISH", "first", "write");
             String replication = ask("INFO", "replication").getFirst();
-            return replication.contains("state=online") && !replication.contains(",offset=0,");
+            // A replica can acknowledge its snapshot before the master has noticed that it was sent.
+            return replication.contains("state=online")
+                    && !replication.contains("state=wait_bgsave")
+                    && !replication.contains(",offset=0,");
         };
         if (!Await.slowlyWithin(LIMIT.multipliedBy(3), acknowledged)) {
             throw new IllegalStateException("a replica of " + this + " has acknowledged nothing");
