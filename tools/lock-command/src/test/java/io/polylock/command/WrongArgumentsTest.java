@@ -40,8 +40,8 @@ class WrongArgumentsTest {
             ls name redis://:hush@localhost            | 2   | Unmatched argument at index 2: 'redis:…'; see 'polylock ls --help'
             ls --verbose --url nonsense                | 2   | a lock URL must start with a scheme, such as redis://host:port or memory:name; see 'polylock ls --help'
             release -v -u nonsense name                | 2   | a lock URL must start with a scheme, such as redis://host:port or memory:name; see 'polylock release --help'
-            quorum init                                | 2   | Missing required parameter: 'URL'; see 'polylock quorum init --help'
-            quorum status                              | 2   | Missing required parameter: 'URL'; see 'polylock quorum status --help'
+            quorum init                                | 2   | no quorum: pass its URL, or set POLYLOCK_URL; see 'polylock quorum --help'
+            quorum status                              | 2   | no quorum: pass its URL, or set POLYLOCK_URL; see 'polylock quorum --help'
             release                                    | 2   | Missing required parameter: 'NAME'; see 'polylock release --help'
             """)
     void aWrongCallGetsOneLine(String arguments, int code, String message) {

@@ -251,7 +251,12 @@ public final class AsyncAcquire {
 
     /** If the next run may send a request, it waits for a place in the limiter of its server. Other runs start at once. */
     private void queueRun() {
-        watchDeadline();
+        try {
+            watchDeadline();
+        } catch (RuntimeException | Error noTimer) {
+            fail(noTimer); // A call that stayed in the queue without a run would never take a lease that is handed to it.
+            return;
+        }
         Optional<Slot> slot = steps.nextSlot();
         if (slot.isPresent()) {
             caller.lane.acquireLimiter().execute(slot.get(), age(), this::startRun);
