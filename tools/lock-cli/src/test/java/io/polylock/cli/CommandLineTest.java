@@ -35,7 +35,7 @@ class CommandLineTest {
             demo --backend paper                | Invalid value for option '--backend': expected one of [REDIS, REDISSON, REDLOCK, POSTGRESQL, MONGODB]
             demo --url memory:here              | a memory: store exists in one process only
             demo redis://:hush@host             | Unmatched argument at index 1: 'redis:…'
-            quorum status                       | Missing required parameter: 'URL'
+            quorum status                       | no quorum: pass its URL, or set POLYLOCK_URL
             quorum status redlock://a,b         | a quorum must have 1, 3, 5 or 7 nodes but has 2
             quorum init redis://:hush@localhost | a quorum has a redlock URL, but this URL is for redis
             tck                                 | Missing required parameter: 'URL'
