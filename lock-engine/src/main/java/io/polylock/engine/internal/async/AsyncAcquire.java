@@ -254,7 +254,8 @@ public final class AsyncAcquire {
         try {
             watchDeadline();
         } catch (RuntimeException | Error noTimer) {
-            fail(noTimer); // A call that stayed in the queue without a run would never take a lease that is handed to it.
+            // A call that stayed in the queue without a run would never take a lease that is handed to it.
+            fail(noTimer);
             return;
         }
         Optional<Slot> slot = steps.nextSlot();

@@ -91,7 +91,10 @@ public final class RedisInspection implements Inspection {
     }
 
     private Holder holder(LockName name, List<?> record, @Nullable Object companion, Object time) {
-        return LockReplies.withAge(ReplyParser.holder(name, record, ReplyValues.text(companion), executor.serverName()), time, executor.serverName());
+        return LockReplies.withAge(
+                ReplyParser.holder(name, record, ReplyValues.text(companion), executor.serverName()),
+                time,
+                executor.serverName());
     }
 
     /** The locks among the keys that a SCAN found. Other keys may have the same prefix. */

@@ -94,7 +94,8 @@ public final class ReplyParser {
         }
         Optional<String> label =
                 owner.isEmpty() ? Optional.of(foreignLabel(type)) : ReaderGroups.label(entries, millis);
-        return Optional.of(LockReplies.withAge(LockReplies.holder(name, owner, millis, companion, label), found.get(5), serverName));
+        return Optional.of(LockReplies.withAge(
+                LockReplies.holder(name, owner, millis, companion, label), found.get(5), serverName));
     }
 
     private static String foreignLabel(String type) {
