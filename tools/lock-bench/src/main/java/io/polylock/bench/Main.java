@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Compares the speed of Polylock and other lock libraries on real servers, which it starts.",
             "",
-            "It takes more than an hour. Run nothing else on the machine."
+            "It takes half an hour or more. Run nothing else on the machine."
         },
         mixinStandardHelpOptions = true)
 final class Main implements Callable<Integer> {

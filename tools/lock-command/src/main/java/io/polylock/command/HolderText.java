@@ -11,7 +11,7 @@ final class HolderText {
 
     private HolderText() {}
 
-    /** Returns who holds a lock and for how long, such as {@code held by web-1:4711 for 5 min, 28 s left}. */
+    /** Returns the holder of a lock and its age, such as {@code held by web-1:4711 for 5 min, 28 s left}. */
     static String sentence(Holder holder) {
         return "held by " + owner(holder)
                 + holder.heldFor().map(age -> " for " + Messages.text(age)).orElse("") + ", " + remaining(holder);
