@@ -7,6 +7,7 @@ import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.HastyRequests.watch;
 import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.contended;
+import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,6 +24,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -97,6 +99,21 @@ class RedisClusterFailoverIT {
         letTheMasterForgetItsReplica();
 
         assertThatAPromotionIsFollowed();
+    }
+
+    /** It takes the other masters for reachable until its node timeout ends, and they may have promoted its replica. */
+    @Test
+    void aMasterThatRestartsOutOfReachOfTheOthersGrantsNothing() {
+        List<RedisServer> replicas =
+                cluster.masters().stream().map(cluster::replicaOf).toList();
+        replicas.forEach(RedisServer::kill);
+        cluster.masters().forEach(RedisServer::kill);
+        master.restart();
+        master.ask("CONFIG", "SET", "cluster-node-timeout", "600000");
+        until(LIMIT, () -> master.ask("CLUSTER", "INFO").getFirst().contains("cluster_state:ok"));
+
+        assertThat(failure(() -> backend.tryAcquire(fresh(NAME).withAnswerWithin(LIMIT))))
+                .hasMessageContaining("may have been replaced");
     }
 
     private void letTheMasterForgetItsReplica() {

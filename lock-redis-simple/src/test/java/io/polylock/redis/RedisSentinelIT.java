@@ -165,7 +165,6 @@ class RedisSentinelIT {
                 && answered(() -> second.tryAcquire(fresh(name))) instanceof Acquisition.Contended;
     }
 
-    /** It accepts writes as a master until a sentinel demotes it, and would grant locks that are held. */
     @Test
     void aPlainUrlToASentinelNamesTheRightScheme() {
         try (LockBackend plain =
@@ -175,6 +174,24 @@ class RedisSentinelIT {
         }
     }
 
+    /** To the master and the backend, this looks like a partition behind which the sentinels promote the replica. */
+    @Test
+    void aMasterThatRestartsOutOfReachOfTheSentinelsGrantsNothing() {
+        try (LockBackend withoutPause = open(sentinels.url() + "?restoreWithin=0")) {
+            LockRequest earlier = fresh("earlier");
+            token(answered(() -> withoutPause.tryAcquire(earlier)));
+            sentinels.sentinels().forEach(RedisServer::kill);
+            sentinels.servers().forEach(RedisServer::kill);
+            sentinels.master().restartEmpty();
+
+            until(
+                    LIMIT,
+                    () -> String.valueOf(failure(() -> withoutPause.tryAcquire(fresh(NAME))))
+                            .contains("may have been replaced"));
+        }
+    }
+
+    /** It accepts writes as a master until a sentinel demotes it, and would grant locks that are held. */
     @Test
     void aMasterThatRestartedWithoutDataGetsNoRequest() {
         LockRequest held = fresh(NAME, LIMIT.multipliedBy(2));

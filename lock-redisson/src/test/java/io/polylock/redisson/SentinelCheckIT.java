@@ -91,6 +91,21 @@ class SentinelCheckIT {
         assertThat(hasKey(servers.master(), "second")).isFalse();
     }
 
+    /** It shows no trace of a replica, and the new backend has not seen it before the restart. */
+    @Test
+    void theOldMasterGrantsNothingAfterARestartWithoutData() {
+        connect(NEVER);
+        servers.master().kill();
+        servers.awaitMaster(servers.replica());
+        servers.master().restartEmpty();
+        until(LIMIT, () -> catchThrowable(() -> client.getBucket("probe").set("")) == null);
+
+        try (LockBackend started = RedissonLockBackend.of(client)) {
+            assertUnconfirmed(
+                    Outcome.UNKNOWN, () -> started.tryAcquire(fresh("held").withAnswerWithin(LIMIT)));
+        }
+    }
+
     @Test
     void aReleaseOnTheOldMasterHasAnUnknownOutcome() {
         connect(NEVER);

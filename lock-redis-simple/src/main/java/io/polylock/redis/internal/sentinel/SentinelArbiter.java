@@ -46,6 +46,11 @@ public final class SentinelArbiter implements Arbiter {
     }
 
     @Override
+    public boolean replacesMasters() {
+        return true;
+    }
+
+    @Override
     public void close() {
         sentinels.forEach(SentinelClient::close);
     }

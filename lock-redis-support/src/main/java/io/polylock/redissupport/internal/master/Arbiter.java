@@ -17,6 +17,11 @@ public interface Arbiter extends AutoCloseable {
      */
     boolean confirms(Master master, Deadline deadline);
 
+    /** Returns true for sentinels. They can replace any master, which never learns of that while it is cut off from them. */
+    default boolean replacesMasters() {
+        return false;
+    }
+
     @Override
     default void close() {}
 

@@ -5,6 +5,7 @@ import io.polylock.engine.internal.support.ExpiringFlag;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
 /** One server for as long as it keeps its replication id, that is until a restart or a failover. Thread-safe. */
@@ -29,6 +30,8 @@ public final class Master {
     private final ExpiringFlag hasFreshFacts;
     private final ExpiringFlag wasJustAsked;
     private final ExpiringFlag isNew;
+    private final boolean hasSentinels;
+    private final boolean mayHaveForgottenReplicas;
     private volatile long heardNanos;
     private volatile long endOfPauseNanos;
     private volatile Eviction eviction = Eviction.SPARES_LOCKS;
@@ -36,7 +39,8 @@ public final class Master {
     private volatile boolean isAdopted;
     private volatile boolean hasVoted;
 
-    Master(ServerFacts facts, BackendThreads threads, Arbiter arbiter) {
+    /** @param last the master that has answered at the same address before */
+    Master(ServerFacts facts, Optional<Master> last, BackendThreads threads, Arbiter arbiter) {
         this.clock = threads.clock();
         this.id = facts.id();
         this.process = facts.process();
@@ -45,6 +49,9 @@ public final class Master {
         this.wasJustAsked = new ExpiringFlag(clock);
         this.isNew = new ExpiringFlag(clock);
         isNew.setFor(RECENT);
+        this.hasSentinels = arbiter.replacesMasters();
+        this.mayHaveForgottenReplicas = facts.isYoung()
+                && (facts.isClusterNode() || last.filter(Master::mayBeReplaced).isPresent());
         this.heardNanos = clock.nanoTime();
         this.endOfPauseNanos = heardNanos;
         this.isAdopted = id.isEmpty();
@@ -99,9 +106,15 @@ public final class Master {
         return eviction;
     }
 
-    /** A backlog alone may come from a backup. So it counts only for the time that a failover which began before the first contact takes. */
+    /**
+     * Returns whether a replica may have taken over, although the server shows none. A backlog may come from a backup, and a restart
+     * erases it. So these signs count only for the time that a failover which began before the first contact takes.
+     */
     boolean mayBeReplaced() {
-        return isAnonymous() || (hasBacklog && (isNew.isSet() || replicas.hasHadAny() || !replicas.areCounted()));
+        return isAnonymous()
+                || hasSentinels
+                || (isNew.isSet() && (hasBacklog || mayHaveForgottenReplicas))
+                || (hasBacklog && (replicas.hasHadAny() || !replicas.areCounted()));
     }
 
     void pauseFor(Duration time) {

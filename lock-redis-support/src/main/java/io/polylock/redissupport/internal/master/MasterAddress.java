@@ -42,7 +42,7 @@ public final class MasterAddress implements AutoCloseable {
         this.arbiter = arbiter;
         this.name = name;
         this.replicasWithin = replicasWithin;
-        this.anonymous = new Master(new ServerFacts(""), masters.threads, arbiter);
+        this.anonymous = new Master(new ServerFacts(""), Optional.empty(), masters.threads, arbiter);
     }
 
     /** Begins a round trip on a connection that may lead to any server. */

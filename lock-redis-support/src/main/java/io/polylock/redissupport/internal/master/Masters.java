@@ -102,7 +102,7 @@ public final class Masters {
     }
 
     private Master newMaster(ServerFacts facts, Optional<Master> last, Arbiter arbiter) {
-        Master master = new Master(facts, threads, arbiter);
+        Master master = new Master(facts, last, threads, arbiter);
         if (!knowsAny) { // a first master cannot be told from a new server
             firstContactNanos = threads.clock().nanoTime();
             master.adopted();
@@ -128,8 +128,7 @@ public final class Masters {
             return predecessor.get().replicas().mayLackLeases();
         }
         Duration sinceFirstContact = Duration.ofNanos(threads.clock().nanoTime() - firstContactNanos);
-        boolean hasRestarted =
-                facts.uptime().compareTo(Master.RECENT) < 0 && mayHaveStartedWithin(sinceFirstContact, facts);
+        boolean hasRestarted = facts.isYoung() && mayHaveStartedWithin(sinceFirstContact, facts);
         // The data of this server has an unknown origin. On a cluster, a redirection leads to such a server too.
         boolean hasJustReplacedLast = !facts.isClusterNode()
                 && last.filter(known -> !known.isAnonymous() && known.silence().compareTo(Master.RECENT) < 0)

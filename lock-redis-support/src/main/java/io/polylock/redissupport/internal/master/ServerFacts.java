@@ -39,6 +39,10 @@ public record ServerFacts(String text) {
         return Duration.ofSeconds(number("uptime_in_seconds"));
     }
 
+    boolean isYoung() {
+        return uptime().compareTo(Master.RECENT) < 0;
+    }
+
     boolean isClusterNode() {
         return number("cluster_enabled") == 1;
     }

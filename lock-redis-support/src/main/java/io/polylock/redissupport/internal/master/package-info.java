@@ -25,6 +25,10 @@
  *   <tr><td>one address <td>a new connection leads to the same id
  * </table>
  *
+ * <p>A master that restarts forgets its replicas, although one of them may have taken over. So a master of sentinels needs
+ * confirmations whenever it has no replica. A restarted node of a cluster needs them for a minute, and so does a restarted server at an
+ * address that had replicas.
+ *
  * <p>A replica that has missed a {@code WAIT} is left out for 10 s, and a confirmation then lasts only 100 ms. After a denial the
  * backend closes its connections, and sends that master no script until it is confirmed. A {@code WAIT} of less than 250 ms lowers
  * nothing, so a call in a hurry can fail for up to 3 s after a replica hangs. With {@code replicas=0}, or without {@code INFO}, the

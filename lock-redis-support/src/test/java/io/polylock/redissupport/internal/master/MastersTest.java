@@ -149,6 +149,19 @@ class MastersTest {
     }
 
     @Test
+    void aServerThatHadAReplicaNeedsConfirmationsForAMinuteAfterItsRestart() {
+        see("a", "", LONG);
+        assertThat(see("b", "", Duration.ZERO).mayBeReplaced()).isFalse();
+        address.see(new ServerFacts("# Replication\r\nmaster_replid:b\r\nrepl_backlog_active:1\r\n"));
+
+        Master restarted = see("c", "", Duration.ZERO);
+
+        assertThat(restarted.mayBeReplaced()).isTrue();
+        clock.advance(Duration.ofMinutes(1));
+        assertThat(restarted.mayBeReplaced()).isFalse();
+    }
+
+    @Test
     void onlyAnObjectionStopsAMasterWhoseReplicasAreNotCounted() {
         Master hidden = address.see(new ServerFacts(""));
         SentinelView alone = new SentinelView(Map.of("num-other-sentinels", "2"), false);

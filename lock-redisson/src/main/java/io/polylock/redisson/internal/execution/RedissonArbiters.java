@@ -52,7 +52,7 @@ final class RedissonArbiters {
         if (internals.isCluster()) {
             return (master, deadline) -> clusterConfirms(master, address, deadline);
         }
-        return internals.hasSentinels() ? this::sentinelsConfirm : this::addressConfirms;
+        return internals.hasSentinels() ? new Sentinels() : this::addressConfirms;
     }
 
     /**
@@ -77,18 +77,27 @@ final class RedissonArbiters {
         return confirms;
     }
 
-    private boolean sentinelsConfirm(Master master, Deadline deadline) {
-        List<CompletableFuture<SentinelAnswer>> questions = queries.askSentinels();
-        Map<InetSocketAddress, SentinelView> views = new HashMap<>();
-        Majority.answers(threads, questions, questions.size() / 2 + 1, deadline)
-                .forEach(answer -> views.put(answer.sentinel(), answer.view()));
-        return views.isEmpty()
-                ? isForbidden(questions)
-                : SentinelView.confirm(
-                        master,
-                        List.copyOf(views.values()),
-                        questions.size(),
-                        server -> ReplyValues.text(executor.await(queries.askServerOfSentinels(server), deadline)));
+    private final class Sentinels implements Arbiter {
+
+        @Override
+        public boolean replacesMasters() {
+            return true;
+        }
+
+        @Override
+        public boolean confirms(Master master, Deadline deadline) {
+            List<CompletableFuture<SentinelAnswer>> questions = queries.askSentinels();
+            Map<InetSocketAddress, SentinelView> views = new HashMap<>();
+            Majority.answers(threads, questions, questions.size() / 2 + 1, deadline)
+                    .forEach(answer -> views.put(answer.sentinel(), answer.view()));
+            return views.isEmpty()
+                    ? isForbidden(questions)
+                    : SentinelView.confirm(
+                            master,
+                            List.copyOf(views.values()),
+                            questions.size(),
+                            server -> ReplyValues.text(executor.await(queries.askServerOfSentinels(server), deadline)));
+        }
     }
 
     /** Redisson does not need the command, so a user of the sentinels may lack the permission for it. */
