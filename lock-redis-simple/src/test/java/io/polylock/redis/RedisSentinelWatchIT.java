@@ -62,18 +62,19 @@ class RedisSentinelWatchIT {
     @Test
     void anIdleBackendLeavesTheFormerMasterAlthoughASentinelIsSilent() {
         RedisServer silent = sentinel(former, 0);
-        RedisServer informed = sentinel(former, 0);
+        List<RedisServer> informed = List.of(sentinel(former, 0), sentinel(former, 0));
         try (LockBackend backend = open()) {
             token(backend.tryAcquire(fresh("first")));
             silent.pause();
 
-            announce(informed, next, 1);
+            informed.forEach(sentinel -> announce(sentinel, next, 1));
 
             until(LIMIT, () -> connectionsOfBackend(former) == 0);
-            token(answered(() -> backend.tryAcquire(fresh(NAME))));
+            LockRequest request = fresh(NAME);
+            token(answered(() -> backend.tryAcquire(request)));
             assertThat(ask(next, Command.EXISTS, "lock:" + NAME)).isEqualTo(1L);
         }
-        until(LIMIT, () -> connectionsOfBackend(informed) == 0);
+        until(LIMIT, () -> connectionsOfBackend(informed.getFirst()) == 0);
     }
 
     @Test
