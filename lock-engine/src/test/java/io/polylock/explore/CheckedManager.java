@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -67,7 +68,7 @@ final class CheckedManager {
         this.managerState = managerState;
         this.longestTry = Collections.max(List.of(TWO_TIMEOUTS, config.connectWithin));
         this.simulatedNetwork = simulatedNetwork;
-        LockClock clock = config.clock.apply(new ScheduleClock(schedule, name, managerState));
+        LockClock clock = config.clock.apply(preparingDirectly(new ScheduleClock(schedule, name, managerState)));
         ManagerOptions options = ManagerOptions.DEFAULTS
                 .withLabel(name)
                 .withAnswerWithin(ANSWER_WITHIN)
@@ -120,18 +121,35 @@ final class CheckedManager {
         }
 
         private Config withDirectLane(String direct) {
-            return withClock(real -> new DelegatingClock(real) {
-                @Override
-                public Workers newWorkers(String prefix) {
-                    return new DelegatingWorkers(real.newWorkers(prefix)) {
-                        @Override
-                        public Executor lane(String name, int threads) {
-                            return name.equals(direct) ? Runnable::run : super.lane(name, threads);
-                        }
-                    };
-                }
-            });
+            return withClock(real -> withLane(real, direct, _ -> Runnable::run));
         }
+    }
+
+    /** A manager prepares its threads for callbacks with an empty task. On a thread of its own, that would multiply the schedules. */
+    private static LockClock preparingDirectly(LockClock real) {
+        AtomicBoolean isPrepared = new AtomicBoolean();
+        return withLane(real, "callback", lane -> task -> {
+            if (isPrepared.getAndSet(true)) {
+                lane.execute(task);
+            } else {
+                task.run();
+            }
+        });
+    }
+
+    private static LockClock withLane(LockClock real, String changed, UnaryOperator<Executor> change) {
+        return new DelegatingClock(real) {
+            @Override
+            public Workers newWorkers(String prefix) {
+                return new DelegatingWorkers(real.newWorkers(prefix)) {
+                    @Override
+                    public Executor lane(String name, int threads) {
+                        Executor lane = super.lane(name, threads);
+                        return name.equals(changed) ? change.apply(lane) : lane;
+                    }
+                };
+            }
+        };
     }
 
     /** Returns the default settings without jitter, because each run of a scenario must be the same. */
