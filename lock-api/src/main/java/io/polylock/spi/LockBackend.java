@@ -72,6 +72,14 @@ public interface LockBackend extends AutoCloseable {
     default void checkCaller(LockName name) {}
 
     /**
+     * Takes the place of {@link #release} for a lease whose minimum hold ends with its TTL, so that a backend can drop what it knows
+     * about it. The lock stays taken. Like {@link #checkCaller}, it sends no request and takes no lock.
+     *
+     * @param request the request that was granted
+     */
+    default void leftToExpire(LockRequest request) {}
+
+    /**
      * Returns an additional feature of the store.
      *
      * @param type the requested feature

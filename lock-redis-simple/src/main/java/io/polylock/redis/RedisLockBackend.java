@@ -137,6 +137,11 @@ public final class RedisLockBackend implements LockBackend {
     }
 
     @Override
+    public void leftToExpire(LockRequest request) {
+        builder.keeper().masters().leases().leftToExpire(request);
+    }
+
+    @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
         return BackendFeature.find(features, type);
     }

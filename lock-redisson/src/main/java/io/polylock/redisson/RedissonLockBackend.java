@@ -247,6 +247,11 @@ public final class RedissonLockBackend implements LockBackend {
     }
 
     @Override
+    public void leftToExpire(LockRequest request) {
+        masters.leases().leftToExpire(request);
+    }
+
+    @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
         return BackendFeature.find(features, type);
     }

@@ -215,6 +215,11 @@ public final class RedlockBackend implements LockBackend {
     }
 
     @Override
+    public void leftToExpire(LockRequest request) {
+        quorum.nodes().forEach(node -> node.backend().leftToExpire(request));
+    }
+
+    @Override
     public void checkCaller(LockName name) {
         quorum.nodes().forEach(node -> node.checkCaller(name));
     }

@@ -61,7 +61,7 @@ final class InterceptedBackend {
             if (method.getName().equals("backend")) {
                 return node.get();
             }
-            boolean sendsNoRequest = Set.of("close", "leftToOthers", "hasForeignHolder", "checkCaller")
+            boolean sendsNoRequest = Set.of("close", "leftToOthers", "hasForeignHolder", "checkCaller", "leftToExpire")
                     .contains(method.getName());
             if (method.getDeclaringClass() != Object.class && !sendsNoRequest) {
                 interceptor.before(method.getName(), answerWithin(arguments));

@@ -9,8 +9,10 @@ import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockManager;
 import io.polylock.LockMode;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
@@ -24,6 +26,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -81,6 +84,25 @@ class RestartIT {
             assertThat(exists("released")).isFalse();
             assertThat(token(answered(() -> operator.tryAcquire(fresh("fixed")))))
                     .isGreaterThan(token);
+        }
+    }
+
+    /** A manager that locks each message for an hour would otherwise keep them all in its heap. */
+    @Test
+    void ofReleasedLeasesInALongMinimumHoldOnlyTheLatestThousandReturn() throws InterruptedException {
+        try (LockManager locks = LockManager.of(kind.open(server.url()))) {
+            Duration hour = Duration.ofHours(1);
+            Lease held = locks.lock("held").withMinHold(hour).acquire(LIMIT);
+            for (int i = 0; i < 1_100; i++) {
+                locks.lock("messages/" + i).withMinHold(hour).acquire(LIMIT).close();
+            }
+
+            restartEmpty();
+            until(LIMIT, () -> IntStream.range(100, 1_100).allMatch(i -> exists("messages/" + i)));
+            until(LIMIT, () -> exists(held.lockName()));
+
+            assertThat(IntStream.range(0, 100)).noneMatch(i -> exists("messages/" + i));
+            held.close();
         }
     }
 

@@ -423,6 +423,11 @@ public final class ActiveLease {
     private void releaseAfterMinHold(Duration delay) {
         if (wasExtensionSent || delay.compareTo(state.time().ttl()) <= 0) {
             releaser.releaseLater(this, delay);
+        } else {
+            BestEffort.isolate(
+                    Level.DEBUG,
+                    "the backend failed to note the end of a lease",
+                    () -> context.store().backend().leftToExpire(request));
         }
     }
 

@@ -17,8 +17,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
@@ -33,8 +35,12 @@ public final class RememberedLeases {
     private static final int BATCH = 64;
     private static final Object RESTORED = 1L;
 
+    /** An application that locks each message for an hour leaves millions of leases to expire. */
+    private static final int MOST_LEFT_TO_EXPIRE = 1_000;
+
     private final BackendThreads threads;
     private final Map<Key, RememberedLease> leases = new ConcurrentHashMap<>();
+    private final Queue<Key> leftToExpire = new ConcurrentLinkedQueue<>();
     private final Set<Master> asked = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isWatching = new AtomicBoolean();
     private volatile Watcher watcher = (_, _, _) -> {};
@@ -110,6 +116,20 @@ public final class RememberedLeases {
         }
     }
 
+    /** Records that the holder has ended a lease within its minimum hold. Only the latest of these are kept. Takes no lock. */
+    public void leftToExpire(LockRequest request) {
+        Key key = Key.of(request);
+        if (leases.containsKey(key)) {
+            leftToExpire.add(key);
+        }
+    }
+
+    private synchronized void forgetOldestLeftToExpire() {
+        for (int excess = leftToExpire.size() - MOST_LEFT_TO_EXPIRE; excess > 0; excess--) {
+            leases.remove(leftToExpire.remove());
+        }
+    }
+
     void ended(LockName name, OwnerToken owner) {
         leases.remove(new Key(name, owner));
     }
@@ -126,6 +146,7 @@ public final class RememberedLeases {
             Restorer restorer,
             MasterAddress address,
             Deadline deadline) {
+        forgetOldestLeftToExpire();
         long now = threads.clock().nanoTime();
         // After the retention, another holder may have come and gone without a trace.
         boolean isYoung = facts.uptime().compareTo(retention) < 0;
@@ -170,6 +191,7 @@ public final class RememberedLeases {
         if (leases.isEmpty()) {
             return;
         }
+        forgetOldestLeftToExpire();
         watchLater();
         long now = threads.clock().nanoTime();
         Map<Master, RememberedLease> oneOfEach = new HashMap<>();

@@ -36,7 +36,8 @@
  *
  * <p><b>A new master</b> first gets the leases of the backend, each with its token and its remaining time. A script refuses if the
  * lock has a larger token or another program holds it. Nothing is written back if both the server's uptime and the silence of the
- * former master exceed the retention, because another holder may then have come and gone.
+ * former master exceed the retention, because another holder may then have come and gone. Of the released leases whose minimum hold
+ * has more than a TTL to go, the backend keeps the latest 1,000.
  *
  * <p>The backend then pauses its acquisitions, unless the server is the promoted replica of a master whose leases of the last minute
  * were all replicated, or the change is more than a minute old. This is no guarantee. That would need a pause of the longest TTL, also

@@ -96,6 +96,11 @@ final class ReopeningBackend implements LockBackend {
     }
 
     @Override
+    public void leftToExpire(LockRequest request) {
+        current.leftToExpire(request);
+    }
+
+    @Override
     public Ownership renew(LockRequest request) {
         return (Ownership) send(backend -> backend.renew(request));
     }
