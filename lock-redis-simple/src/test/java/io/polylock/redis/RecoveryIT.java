@@ -127,7 +127,10 @@ class RecoveryIT {
 
     @Test
     void aRefusedSubscriptionMakesNoRequestWaitForTheSentinels() {
-        RedisServer server = start("user default on nopass ~* resetchannels +@all");
+        RedisServer server = start();
+        start("replicaof 127.0.0.1 " + server.port()); // without one, a grant would need the sentinel
+        server.awaitAcknowledgingReplicas();
+        server.ask("ACL", "SETUSER", "default", "resetchannels", "&__sentinel__:hello");
         ServerProxy sentinel = keep(ServerProxy.to(sentinelOf(server.port())));
         LockBackend backend = open(sentinelUrl(sentinel.url()));
         token(backend.tryAcquire(fresh("job")));
@@ -143,11 +146,13 @@ class RecoveryIT {
     void aFormerMasterThatRestartedWhileTheBackendWasIdleGrantsNothing() {
         RedisServer former = start();
         RedisServer next = start();
-        ServerProxy sentinel = keep(ServerProxy.to(sentinelOf(former.port())));
+        RedisServer ofFormer = sentinelOf(former.port());
+        ServerProxy sentinel = keep(ServerProxy.to(ofFormer));
         LockBackend backend = open(sentinelUrl(sentinel.url()));
         token(backend.tryAcquire(fresh("first")));
 
         former.kill();
+        ofFormer.kill();
         sentinel.redirectTo(sentinelOf(next.port()));
         token(open(next.url()).tryAcquire(fresh("job")));
         former.restartEmpty();
@@ -227,7 +232,11 @@ class RecoveryIT {
     }
 
     private RedisServer sentinelOf(int port) {
-        return start("sentinel monitor locks 127.0.0.1 " + port + " 1");
+        RedisServer sentinel = start("sentinel monitor locks 127.0.0.1 " + port + " 1");
+        until(
+                LIMIT,
+                () -> !sentinel.ask("SENTINEL", "MASTER", "locks").toString().contains("disconnected"));
+        return sentinel;
     }
 
     private static String sentinelUrl(String url) {
