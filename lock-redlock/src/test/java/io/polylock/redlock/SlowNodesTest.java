@@ -216,6 +216,22 @@ class SlowNodesTest {
     }
 
     @Test
+    void aFailedAttemptAwaitsItsReleaseWhileAMajorityMayKeepTheLock() {
+        IntStream.range(0, 3).forEach(node -> {
+            quorum.delay(node, Duration.ofMillis(1), "confirm");
+            quorum.delay(node, Duration.ofMillis(500), "release");
+        });
+        CompletionStage<Acquisition> attempt =
+                client.feature(AsyncRequests.class).orElseThrow().tryAcquire(VirtualQuorum.request("job"));
+
+        IntStream.of(0, 1).forEach(node -> quorum.store(node).evict("job"));
+        quorum.clock.advance(SECOND);
+
+        assertThat(attempt.toCompletableFuture()).isCompletedWithValueMatching(Acquisition.Contended.class::isInstance);
+        assertThat(quorum.nodesWith("job")).isEmpty();
+    }
+
+    @Test
     void aMissedReleaseIsRepeatedWithEnoughTime() throws Exception {
         LockRequest lease = quorum.acquire(client, "job");
         quorum.delay(2, Duration.ofMillis(100));

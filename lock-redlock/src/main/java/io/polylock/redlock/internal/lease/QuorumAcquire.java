@@ -227,7 +227,10 @@ public final class QuorumAcquire {
                         new LockRequest(request.name(), owner, "", rules.maxTtl(), request.answerWithin())));
     }
 
-    /** Waits only for the nodes that have granted the lock. Adds the failures of these releases to those of the votes. */
+    /**
+     * Waits only for the nodes that have granted the lock, and beyond the node deadline only while a majority may still have it. Adds
+     * the failures of these releases to those of the votes.
+     */
     private CompletableFuture<Void> giveBack(Answers<Vote.Join> votes) {
         List<QuorumNode> nodes =
                 joins.keySet().stream().filter(this::mayHaveGranted).toList();
@@ -238,7 +241,11 @@ public final class QuorumAcquire {
                 (node, _) ->
                         node.releases().repeatIfMissed(request, node.releases().release(request)),
                 answers -> answers.received().keySet().containsAll(granted),
-                _ -> Optional.of(rules.nodeDeadline()));
+                answers -> Optional.of(rules.nodeDeadline())
+                        .filter(_ -> granted.stream()
+                                        .filter(node -> !answers.received().containsKey(node))
+                                        .count()
+                                < quorum.majority()));
         return quorum.ask(nodes, stepLimit(), question)
                 .thenAccept(answers -> answers.failures().forEach((node, failure) -> {
                     if (!answers.requests().containsKey(node)) {
