@@ -104,15 +104,16 @@ class FaultyNodesTckIT {
         }
 
         /**
-         * Skips the rules that do not hold while a node hangs: the backend remembers the requests to it for one TTL, to release
-         * their grants, and their threads end only at their timeout.
+         * Skips the rules that do not hold while a node is silent. The backend remembers the releases that the node has missed for
+         * one TTL, also those that undo a request after its timeout. {@link SlowNodesTest} checks which ones it keeps, and for how
+         * long. The threads of requests to a hanging node end only at their timeout.
          */
         @BeforeEach
         void skipRulesThatDoNotHold(TestInfo test) {
             String rule = test.getTestMethod().map(Method::getName).orElse("");
             assumeFalse(
-                    fault.endsWith("hangs") && rule.equals("lif7_namesDoNotPileUp"),
-                    "not verified: that the backend keeps no data of a lock whose request to a hanging node is still pending");
+                    (fault.endsWith("hangs") || fault.endsWith("dead")) && rule.equals("lif7_namesDoNotPileUp"),
+                    "not verified: that the backend keeps no data of a lock whose release a silent node has missed");
             assumeFalse(
                     fault.endsWith("hangs") && rule.equals("lif6_closingEndsAllWaitingCalls"),
                     "not verified: that closing ends the threads of requests to a hanging node before their timeout");
