@@ -131,15 +131,26 @@ class RecoveryIT {
         start("replicaof 127.0.0.1 " + server.port()); // without one, a grant would need the sentinel
         server.awaitAcknowledgingReplicas();
         server.ask("ACL", "SETUSER", "default", "resetchannels", "&__sentinel__:hello");
-        ServerProxy sentinel = keep(ServerProxy.to(sentinelOf(server.port())));
-        LockBackend backend = open(sentinelUrl(sentinel.url()));
+        RedisServer sentinel = sentinelOf(server.port());
+        ServerProxy proxy = keep(ServerProxy.to(sentinel));
+        LockBackend backend = open(sentinelUrl(proxy.url()));
         token(backend.tryAcquire(fresh("job")));
-        sentinel.forgetRequests();
+        proxy.forgetRequests();
+        until(LIMIT, () -> !proxy.requests().isEmpty()); // the polling in the background has its connection
+        long before = connectionsTo(sentinel);
 
         assertThat(failure(() -> watch(backend, "job", listener)).outcome()).isEqualTo(Outcome.REFUSED);
         token(backend.tryAcquire(fresh("other")));
 
-        assertThat(sentinel.requests()).isEmpty();
+        assertThat(connectionsTo(sentinel))
+                .as("a request would ask on a new connection")
+                .isEqualTo(before + 1);
+    }
+
+    /** Counts all connections since the start of the server, and the one on which it asks. */
+    private static long connectionsTo(RedisServer server) {
+        return Long.parseLong(String.join("", server.ask("INFO", "stats"))
+                .replaceFirst("(?s).*total_connections_received:(\\d+).*", "$1"));
     }
 
     @Test

@@ -253,8 +253,11 @@ class RedlockFaultsIT {
         quorum.server(0).restart();
         quorum.server(1).restart();
         eventually(
-                "a majority is up",
-                () -> events.stream().filter(line -> line.startsWith("up")).count() >= 3);
+                "a majority counts",
+                () -> backend.nodes(BOUND).stream()
+                                .filter(node -> node.state() == NodeStatus.State.UP)
+                                .count()
+                        == 4);
         useLock();
     }
 
