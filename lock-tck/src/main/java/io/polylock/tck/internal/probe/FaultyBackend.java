@@ -126,7 +126,7 @@ public final class FaultyBackend implements LockBackend {
     private final List<ReleaseSignals.SignalListener> allListeners = new CopyOnWriteArrayList<>();
 
     private final AtomicLong longestRoundTripNanos = new AtomicLong();
-    private volatile Optional<LockName> lastAnswered = Optional.empty();
+    private volatile Optional<LockRequest> lastAnswered = Optional.empty();
     private volatile boolean timedOut;
     private volatile boolean answeredSinceTimeout = true;
     private volatile Optional<LockBackendException> promptFailure = Optional.empty();
@@ -172,7 +172,7 @@ public final class FaultyBackend implements LockBackend {
     }
 
     private void recordAnswer(LockRequest request, long sent) {
-        lastAnswered = Optional.of(request.name());
+        lastAnswered = Optional.of(request);
         longestRoundTripNanos.accumulateAndGet(time.nanos() - sent, Math::max);
         answeredSinceTimeout = true;
     }
@@ -188,9 +188,9 @@ public final class FaultyBackend implements LockBackend {
         }
     }
 
-    /** Returns the name in the last acquire request that the store has answered. For a permit, that is the name of its slot. */
-    public String lastAnsweredName() {
-        return lastAnswered.orElseThrow().value();
+    /** Returns the last acquire request that the store has answered. For a permit, it has the name of a slot. */
+    public LockRequest lastAnswered() {
+        return lastAnswered.orElseThrow();
     }
 
     /** Returns the duration of the slowest acquire request that was answered. */

@@ -34,6 +34,7 @@ import io.polylock.tck.internal.fixture.RuleGroup;
 import io.polylock.tck.internal.fixture.UsesFaults;
 import io.polylock.tck.internal.harness.HarnessCapability;
 import io.polylock.tck.internal.harness.StoreLimits;
+import io.polylock.tck.internal.probe.FaultyBackend;
 import io.polylock.tck.internal.time.TestTime;
 import io.polylock.tck.internal.time.TimeoutScale;
 import io.polylock.tck.internal.time.TooLateException;
@@ -79,9 +80,8 @@ public abstract class StoreFaultRules extends RuleGroup {
         return environment().manager(environment().backend(), options -> options.withAnswerWithin(answerWithin));
     }
 
-    private Lease renewedLease(String name) throws InterruptedException {
-        return acquireWithin(
-                time().renewedTtl(), environment().manager().lock(name).withTtl(time().renewedTtl()));
+    private Lease renewedLease(LockManager manager, String name) throws InterruptedException {
+        return acquireWithin(time().renewedTtl(), manager.lock(name).withTtl(time().renewedTtl()));
     }
 
     /** Checks that the loss of the lease was reported once, and that its late release does not affect the successor. */
@@ -196,27 +196,29 @@ public abstract class StoreFaultRules extends RuleGroup {
             "STO-3 MUST report a lease as lost after the store restarted without data, unless the backend has written it back, and MUST NOT restore it after another grant; fencing tokens still increase")
     void sto3_aRestartWithoutDataIsALoss() throws Exception {
         LockBackend other = environment().backend();
-        Lease lease = renewedLease(environment().newLockName());
+        FaultyBackend own = environment().faultyBackend();
+        Lease lease = renewedLease(environment().manager(own), environment().newLockName());
         List<LossCause> losses = recordLosses(lease);
         time().elapse(Duration.ofMillis(5)); // a real restart takes at least this long
 
         faults().restartEmpty();
         environment().awaitAnswer(other);
 
-        if (!environment()
-                .isFree(other, lease.lockName())) { // the backend has written the lease back before another owner came
-            var _ = lease.release();
-            time().eventually(
-                            "the lock is free",
-                            TestTime.TIMEOUT,
-                            () -> environment().isFree(other, lease.lockName()));
-            var _ = acquireAsSuccessor(other, lease);
-            return;
-        }
+        // The backend may have written the lease back. Then the rule removes it, so that another owner always gets the
+        // lock.
+        LockRequest writtenBack = own.lastAnswered().withAnswerWithin(TestTime.TIMEOUT);
+        time().eventually("the lock is free", TestTime.TIMEOUT, () -> {
+            var _ = other.release(writtenBack);
+            return environment().isFree(other, lease.lockName());
+        });
         time().elapse(time().renewedTtl().dividedBy(2)); // enough time for a renewal, which must not restore the lock
         boolean _ = time().within(time().renewedTtl(), () -> !lease.isHeld()); // the renewal may be late
         LockRequest successor = acquireAsSuccessor(other, lease);
         assertLostToSuccessor(lease, losses, other, successor);
+        if (losses.contains(LossCause.TAKEN)) {
+            throw new TooLateException(
+                    "the renewal came while the other owner held the lock, so it could restore nothing");
+        }
     }
 
     @Test
@@ -483,7 +485,7 @@ public abstract class StoreFaultRules extends RuleGroup {
     void sto11_anEarlyEndIsALoss() throws Exception {
         LockBackend other = environment().backend();
         String name = environment().newLockName();
-        Lease lease = renewedLease(name);
+        Lease lease = renewedLease(environment().manager(), name);
         List<LossCause> losses = recordLosses(lease);
 
         try {
@@ -504,7 +506,7 @@ public abstract class StoreFaultRules extends RuleGroup {
             "STO-12 MUST free the locks whose TTL has ended when the store's clock jumps forward, and MUST report the loss to their holders")
     void sto12_aClockThatJumpsForwardEndsLeases() throws Exception {
         LockBackend other = environment().backend();
-        Lease lease = renewedLease(environment().newLockName());
+        Lease lease = renewedLease(environment().manager(), environment().newLockName());
         List<LossCause> losses = recordLosses(lease);
 
         faults().jumpClock(Duration.ofHours(1));

@@ -216,7 +216,8 @@ public abstract class LifeCycleRules extends RuleGroup {
         time().eventually(
                         "the lock is released",
                         TestTime.TIMEOUT,
-                        () -> environment().isFree(other, backend.lastAnsweredName()));
+                        () -> environment()
+                                .isFree(other, backend.lastAnswered().name().value()));
     }
 
     @Test

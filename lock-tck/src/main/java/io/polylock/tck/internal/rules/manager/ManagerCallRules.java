@@ -263,7 +263,7 @@ public abstract class ManagerCallRules extends WaitingRuleGroup {
                         }),
                         TestTime.TIMEOUT);
 
-        LockRequest probe = environment().request(backend.lastAnsweredName(), TestTime.LONG_TTL);
+        LockRequest probe = environment().request(backend.lastAnswered().name().value(), TestTime.LONG_TTL);
         boolean free = time().observe(start, minHold, () -> other.tryAcquire(probe)) instanceof Acquisition.Granted;
         assertFalse(free, "closing the manager freed the lock");
         time().untilExpiry(
