@@ -136,12 +136,12 @@ class FencedShop {
         }
     }
 
+    /** The pool has a fixed size. One that grows can miss a caller that waits, while the others keep their connections. */
     @Bean
     @Primary
     HikariDataSource pool(Environment settings) {
         HikariDataSource pool = new HikariDataSource();
         pool.setJdbcUrl(settings.getRequiredProperty("url"));
-        pool.setMinimumIdle(0);
         pool.setMaximumPoolSize(POOL_SIZE);
         pool.setAutoCommit(settings.getProperty("auto-commit", Boolean.class, true));
         return pool;
