@@ -51,7 +51,7 @@ record EtcdSession(Design design, TextConnection connection) implements Session 
             }
             if (design == Design.ETCD_RENEWAL_BY_KEEP_ALIVE) {
                 write("lease/keepalive", "{'ID': %s}".formatted(found.lease()));
-                return Ownership.HELD;
+                return ownership(read(lock), lock);
             }
             if (extend(lock, found).isPresent()) {
                 return Ownership.HELD;
