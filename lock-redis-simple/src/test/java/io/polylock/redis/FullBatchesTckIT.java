@@ -47,8 +47,12 @@ class FullBatchesTckIT extends LockBackendTck {
 
     @Override
     protected LockBackend createBackend() {
-        return new AmongOthers(
-                new RedisLockBackendFactory().open(BackendUrl.parse(server.url() + "?pool=2&prefix=busy:")));
+        return new AmongOthers(new RedisLockBackendFactory().open(BackendUrl.parse(url().orElseThrow())));
+    }
+
+    @Override
+    protected Optional<String> url() {
+        return Optional.of(server.url() + "?pool=2&prefix=busy:");
     }
 
     private record AmongOthers(LockBackend backend) implements LockBackend {
