@@ -205,7 +205,8 @@ public abstract class WaitRules extends WaitingRuleGroup {
         assertTrue(cancelled.cancel(false));
         threads().interrupt(head);
         assertInstanceOf(InterruptedException.class, threads().failure(head, TestTime.BEFORE_SAFETY_POLL));
-        assertInstanceOf(LockTimeoutException.class, threads().failure(shortWait, TestTime.TIMEOUT));
+        // If the interrupt has ended a request, the manager may hold the lock itself, and reports an unknown outcome.
+        assertInstanceOf(LockException.class, threads().failure(shortWait, TestTime.TIMEOUT));
         holder.release();
 
         threads().join(lastCall, TestTime.TIMEOUT).close();
